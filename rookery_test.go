@@ -132,7 +132,7 @@ func TestNode_SpeaksWebSocket(t *testing.T) {
 	_, change, err := conn.Read(t.Context())
 	must(t, err)
 	if !strings.Contains(string(confirmed), `"Confirm"`) || !strings.Contains(string(change), `"teas/1"`) {
-		t.Errorf("heard %s, then %s", confirmed, change)
+		t.Errorf("received %s, then %s", confirmed, change)
 	}
 }
 

@@ -34,7 +34,7 @@ func TestBackups_AreScheduledAndRestored(t *testing.T) {
 	}
 	must(t, store.Backups().Delete(ctx, id))
 	if _, err := store.Backups().Run(ctx, id, true); err == nil {
-		t.Error("a deleted schedule runs")
+		t.Error("Run succeeded for a deleted schedule")
 	}
 
 	if _, err := store.Restore(ctx, client.Restore{From: client.Backup{Folder: target.Folder}, Database: "copy"}); err == nil || !strings.Contains(err.Error(), "key") {

@@ -128,7 +128,7 @@ func TestAttachments_Fail(t *testing.T) {
 
 	must(t, s.Attachments("users/1").Put("a", badReader{strings.NewReader(strings.Repeat("x", 1<<20))}, ""))
 	if err := s.SaveChanges(t.Context()); !errors.Is(err, errBad) {
-		t.Errorf("error %v, want that of the reader", err)
+		t.Errorf("got error %v, want the reader's error", err)
 	}
 	want(t, content(t, s, "users/1", "a"), "(none)")
 	s.Clear()
@@ -205,8 +205,8 @@ func TestSession_FollowsWhatBelongsToItsDocuments(t *testing.T) {
 	save("a new series, and counters around it", func() error {
 		return errors.Join(likes.Increment("views", 1), rates.Append(now, 60), likes.Delete("likes"))
 	})
-	save("the end of a series", func() error { return rates.Delete(time.Time{}, time.Time{}) })
-	save("an increment at once", func() error {
+	save("deleting a series", func() error { return rates.Delete(time.Time{}, time.Time{}) })
+	save("IncrementNow", func() error {
 		_, err := likes.IncrementNow(t.Context(), "new", 3)
 		return err
 	})

@@ -53,7 +53,7 @@ func TestCache_AsksAndIsNeverStale(t *testing.T) {
 		check("Ada Lovelace")
 		check("Ada Lovelace") // two more
 		if w.notModified != want {
-			t.Errorf("cache of %d: %d answers without a body, want %d", bytes, w.notModified, want)
+			t.Errorf("cache of %d: %d responses with status 304, want %d", bytes, w.notModified, want)
 		}
 	}
 }

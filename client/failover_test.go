@@ -233,7 +233,7 @@ func TestHealth_FailedNodeComesBack(t *testing.T) {
 		}
 		<-time.After(time.Minute)
 		if log := f.take(); len(log) > 0 {
-			t.Errorf("still asked: %v", log)
+			t.Errorf("unexpected requests after recovery: %v", log)
 		}
 		must(t, store.Close(t.Context()))
 	})
@@ -257,7 +257,7 @@ func TestTopology_RefreshedWhenTheServerSaysSo(t *testing.T) {
 		must(t, read(t.Context(), store))
 		synctest.Wait()
 		if diff := cmp.Diff(f.take(), []string{"a GET /docs", "a GET /topology", "b GET /docs"}); diff != "" {
-			t.Errorf("asked (-got +want):\n%s", diff)
+			t.Errorf("requests (-got +want):\n%s", diff)
 		}
 		must(t, store.Close(t.Context()))
 	})
@@ -281,7 +281,7 @@ func TestTopology_RefreshedWhenTheDatabaseHasGone(t *testing.T) {
 		f.take()
 		must(t, write(t.Context(), store))
 		if diff := cmp.Diff(f.take(), []string{"a POST /bulk_docs", "a GET /topology", "c POST /bulk_docs"}); diff != "" {
-			t.Errorf("asked (-got +want):\n%s", diff)
+			t.Errorf("requests (-got +want):\n%s", diff)
 		}
 		must(t, store.Close(t.Context()))
 	})
@@ -298,7 +298,7 @@ func TestReadBalance_RoundRobinOverSessions(t *testing.T) {
 		must(t, write(t.Context(), store))
 		want := []string{"a GET /docs", "b GET /docs", "c GET /docs", "a GET /docs", "a POST /bulk_docs"}
 		if diff := cmp.Diff(f.take(), want); diff != "" {
-			t.Errorf("asked (-got +want):\n%s", diff)
+			t.Errorf("requests (-got +want):\n%s", diff)
 		}
 		must(t, store.Close(t.Context()))
 	})
@@ -328,7 +328,7 @@ func TestContext_EndsARequest(t *testing.T) {
 			t.Errorf("read: %v", err)
 		}
 		if err := write(ctx, store); !errors.Is(err, context.DeadlineExceeded) || as[*client.UncertainError](err) {
-			t.Errorf("write after the end: %v", err)
+			t.Errorf("write after the deadline: %v", err)
 		}
 		ctx, cancel = context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -339,7 +339,7 @@ func TestContext_EndsARequest(t *testing.T) {
 		}
 		for _, line := range f.take() {
 			if !strings.HasPrefix(line, "a ") {
-				t.Errorf("asked %s after the context had ended", line)
+				t.Errorf("sent %s after the context was done", line)
 			}
 		}
 		must(t, store.Close(t.Context()))

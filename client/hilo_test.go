@@ -28,7 +28,7 @@ func TestHiLo_IdsAreUnique(t *testing.T) {
 				}
 				mu.Lock()
 				if seen[u.ID] || !strings.HasPrefix(u.ID, "users/") {
-					t.Errorf("id %q again", u.ID)
+					t.Errorf("duplicate or malformed ID %q", u.ID)
 				}
 				seen[u.ID] = true
 				mu.Unlock()

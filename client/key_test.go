@@ -276,10 +276,10 @@ func keyImpostors(t *testing.T, f *fronts) { //nolint:thelper // a test
 		return nil, nil
 	})
 	if _, err := f.open(t, "https://a", key); err == nil || !strings.Contains(err.Error(), "has not proved") {
-		t.Errorf("a false server: %v", err)
+		t.Errorf("impostor: %v", err)
 	}
 	if strings.Contains(f.wire.String(), "Bearer") || strings.Contains(f.wire.String(), "/topology") {
-		t.Error("a relay or a false server got a request")
+		t.Error("a relay or an impostor received a request")
 	}
 }
 

@@ -118,7 +118,7 @@ func TestQuery(t *testing.T) {
 		t.Errorf("results are not tracked: %v, %v", changed, err)
 	}
 	if stats.Hints() != nil {
-		t.Errorf("hints without a mistake: %+v", stats.Hints())
+		t.Errorf("unexpected hints: %+v", stats.Hints())
 	}
 	_, err = client.All(client.Query[user](t.Context(), s, "from User", client.Statistics(&stats)))
 	if hints := stats.Hints(); err != nil || len(hints) != 1 || hints[0].Suggestion != "Users" {

@@ -26,7 +26,7 @@ func TestRecipes_AreThoseOfTheManual(t *testing.T) {
 	for _, heading := range []string{"Numbers without gaps", "Replace a document", "Build a query", "Define an index"} {
 		block := regexp.MustCompile("(?s)# " + heading + ".*?```go(.*?)```").FindStringSubmatch(manual)
 		if block == nil || !strings.Contains(here, block[1]) {
-			t.Errorf("the code under %q is not that of this file", heading)
+			t.Errorf("the code under %q differs from the code in this file", heading)
 		}
 	}
 }
@@ -64,7 +64,7 @@ func TestRecipe_NumbersWithoutGaps(t *testing.T) {
 	for order := range invoices {
 		all.Go(func() {
 			if issue(t.Context(), store, &object{"Total": func() {}}) == nil {
-				t.Error("an invoice that is no JSON was saved")
+				t.Error("saved an invoice that cannot be encoded as JSON")
 			}
 			if err := issue(t.Context(), store, &bill{Order: order}); err != nil {
 				t.Error(err)

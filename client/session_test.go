@@ -161,7 +161,7 @@ func TestSaveChanges_RefusesWhatOthersHaveChanged(t *testing.T) {
 	}
 	wantAs[*client.ServerError](t, e)
 	if got := raw(t, store, "users/2")["Age"]; got != 0.0 {
-		t.Errorf("half of the batch is there: Age = %v", got)
+		t.Errorf("the batch was partly applied: Age = %v", got)
 	}
 
 	// After Refresh, the session has the current version, and the save succeeds.
@@ -255,9 +255,9 @@ func TestSession_RefusesWhatMakesNoSense(t *testing.T) {
 		"no collection":         s.Store(ctx, &map[string]any{}, ""),
 		"an id in the document": s.Store(ctx, &openID{}, "x"),
 		"a long id":             s.Store(ctx, &user{}, string(make([]byte, 513))),
-		"a stranger":            s.Delete(&user{}),
+		"an untracked value":    s.Delete(&user{}),
 		"no id":                 s.DeleteID(""),
-		"refresh of a stranger": func() error { _, err := s.Refresh(ctx, &user{}); return err }(),
+		"refresh of untracked":  func() error { _, err := s.Refresh(ctx, &user{}); return err }(),
 	} {
 		if _, ok := errors.AsType[*client.UsageError](err); !ok {
 			t.Errorf("%s: error %v, want a UsageError", what, err)
@@ -368,6 +368,6 @@ func TestEvict_ForgetsChanges(t *testing.T) {
 	put(t, store, map[string]any{"users/1": &user{Name: "Grace"}})
 	must(t, s.Evict(again))
 	if u := load[user](t, s, "users/1"); u.Name != "Grace" {
-		t.Errorf("after Evict: %q, want what is there now", u.Name)
+		t.Errorf("after Evict: %q, want the current version", u.Name)
 	}
 }

@@ -113,7 +113,7 @@ func TestSnapshotSession_ChecksAllThatWasRead(t *testing.T) {
 					continue
 				}
 				if e := typed[*client.ConcurrencyError](t, err); len(e.Moved) == 0 {
-					t.Errorf("%v: it does not say what has moved", e)
+					t.Errorf("%v: Moved is empty", e)
 				}
 			}
 		})
@@ -197,7 +197,7 @@ func TestTransact_KeepsRules(t *testing.T) {
 	people.Wait()
 	s := store.Session()
 	if a, b := load[account](t, s, "a"), load[account](t, s, "b"); a.Balance+b.Balance != 0 {
-		t.Errorf("%d and %d are left, want nothing together", a.Balance, b.Balance)
+		t.Errorf("balances are %d and %d, want a sum of 0", a.Balance, b.Balance)
 	}
 }
 

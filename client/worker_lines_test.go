@@ -15,7 +15,7 @@ func FuzzBatchParser(f *testing.F) {
 	f.Fuzz(func(t *testing.T, stream []byte) {
 		c := &connection{batches: make(chan *rawBatch, 1)}
 		if err := c.read(&lineReader{in: bytes.NewReader(stream), reads: &atomic.Int64{}}); err == nil {
-			t.Fatal("a stream has ended without a reason")
+			t.Fatal("read returned a nil error")
 		}
 		if len(c.batches) == 0 {
 			return

@@ -63,7 +63,7 @@ func fileNames(files fs.FS) (names []string) {
 		return err
 	})
 	if err != nil {
-		panic("BUG: files that the binary carries cannot be listed: " + err.Error())
+		panic("BUG: cannot list embedded files: " + err.Error())
 	}
 	return names
 }
@@ -71,7 +71,7 @@ func fileNames(files fs.FS) (names []string) {
 func read(files fs.FS, name string) []byte {
 	text, err := fs.ReadFile(files, name)
 	if err != nil {
-		panic("BUG: a file that the binary carries cannot be read: " + err.Error())
+		panic("BUG: cannot read embedded file: " + err.Error())
 	}
 	return text
 }

@@ -48,7 +48,7 @@ func TestHandler_SendsFilesOfTheBinary(t *testing.T) {
 	}
 	known := get(t, "GET", "/studio/", "If-None-Match", page.Header().Get("ETag"))
 	if known.Code != http.StatusNotModified {
-		t.Errorf("a known page answered %d", known.Code)
+		t.Errorf("conditional request: got status %d, want 304", known.Code)
 	}
 }
 

@@ -29,14 +29,14 @@ func TestAppender_ReturnsWhenTheTextIsInTheFile(t *testing.T) {
 					return
 				}
 				if file := head(t, dir+"/journal"); !bytes.Contains(file, text) {
-					t.Errorf("%s is answered, and not in the file", text)
+					t.Errorf("%s was acknowledged, but is not in the file", text)
 				}
 			}
 		})
 	}
 	all.Wait()
 	if err := a.append(make([]byte, limitBufferBytes+1)); err == nil {
-		t.Error("more than a buffer holds is taken")
+		t.Error("append accepted more data than the buffer holds")
 	}
 }
 

@@ -76,10 +76,10 @@ func TestCompareWithHistory_Records(t *testing.T) {
 		return compareWithHistory(&strings.Builder{}, file, 0.3, commit, medians(all), judge(all))
 	}
 	if err := run(100, ""); err == nil {
-		t.Error("1 instead of 3 is not worse")
+		t.Error("a ratio of 1 instead of 3 was not reported as worse")
 	}
 	if err := run(100, "ccccccc"); err == nil {
-		t.Error("what was not to be recorded was, or the run is compared with itself")
+		t.Error("a run without a commit was recorded, or the run was compared with itself")
 	}
 	if err := run(100, ""); err != nil {
 		t.Errorf("the same as the last recorded run: %v", err)

@@ -18,7 +18,7 @@ func fewOrders(dst []byte, order uint64) []byte {
 // PostgreSQL meets the assumptions of the workloads, and reports its memory and disk usage.
 func TestPostgres_StoresAndFinds(t *testing.T) {
 	if testing.Short() {
-		t.Skip("makes a cluster")
+		t.Skip("creates a PostgreSQL cluster")
 	}
 	dir, err := os.MkdirTemp("", "postgres-") // the parent of t.TempDir is not accessible to the user postgres
 	if err != nil {
@@ -88,6 +88,6 @@ func TestSubject_OnlyAsksForWhatItCanDo(t *testing.T) {
 	f("put/1", workload.HTTPPut1, workload.HTTPBulk1)
 	f("", workload.HTTPBulk1)
 	if all := bareWorkloads(); slices.Contains(all, workload.HTTPGet304) {
-		t.Error("bare servers know no states of orders")
+		t.Error("bare servers do not support conditional reads")
 	}
 }

@@ -78,7 +78,7 @@ func (c *memoryConn) Patch(orders []uint64) error {
 	defer c.d.mu.Unlock()
 	for _, order := range orders {
 		if !c.d.orders[order] {
-			c.d.t.Errorf("order %d is asked for and was never stored", order)
+			c.d.t.Errorf("order %d was requested, but never stored", order)
 		}
 	}
 	if sorted := slices.Sorted(slices.Values(orders)); len(slices.Compact(sorted)) != len(orders) {
@@ -93,7 +93,7 @@ func (c *memoryConn) Load(first, count uint64) error {
 	<-time.After(10 * time.Microsecond) // without a delay, the workloads would exhaust the memory
 	for i := first; i < first+count; i++ {
 		if c.d.orders[i] {
-			c.d.t.Errorf("order %d is stored as a new one, twice", i)
+			c.d.t.Errorf("order %d was inserted twice", i)
 		}
 		c.d.orders[i] = true
 	}
@@ -120,7 +120,7 @@ func TestRunGrowth_MeasuresEachSize(t *testing.T) {
 		"put/32 of 120k", "put/32 kept", "get/32 of 120k", "get/32 kept", "find/32 of 120k", "find/32 kept",
 	}
 	if diff := cmp.Diff(names, want); diff != "" || len(d.orders) < 120_000 || !d.closed {
-		t.Errorf("%d orders, closed %v; figures (-got +want):\n%s", len(d.orders), d.closed, diff)
+		t.Errorf("%d orders, closed %v; results (-got +want):\n%s", len(d.orders), d.closed, diff)
 	}
 	if _, err := RunGrowth(c, "memory", Growth{Fewest: 10, Most: 10}, nil); err == nil {
 		t.Error("a database grew from 10 to 10 orders")
@@ -233,6 +233,6 @@ func TestHTTPConn_AsksAgainWithTheTagItGot(t *testing.T) {
 		}
 	}
 	if err := conn.Get(1); err != nil {
-		t.Errorf("an order that is known, asked for as if it were not: %v", err)
+		t.Errorf("unconditional read of a cached order: %v", err)
 	}
 }

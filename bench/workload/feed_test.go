@@ -24,7 +24,7 @@ func TestReadTenths_WantsEachOrderOnceInItsPlace(t *testing.T) {
 	}
 	for _, feed := range []listFeed{{1, 2, 3, 4, 5, 6, 7, 8, 9}, {1, 2, 3, 4, 5, 6, 7, 8, 10, 9}, {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11}} {
 		if _, err := readTenths(feed, 10, false); err == nil {
-			t.Errorf("%v passes", feed)
+			t.Errorf("%v was accepted", feed)
 		}
 	}
 }

@@ -65,7 +65,7 @@ func TestDocuments_AreJSONOfTheSizeAskedFor(t *testing.T) {
 				t.Fatalf("document of %d bytes: got %d bytes: %s", size, len(text), text)
 			}
 			if !isDocument(text, i*3) || isDocument(text, i*3+1) {
-				t.Fatalf("document %d does not know its number: %s", i*3, text)
+				t.Fatalf("document %d does not contain its number: %s", i*3, text)
 			}
 		}
 	}
@@ -125,13 +125,13 @@ func TestJoiner_JoinsTheRowsOfManyWriters(t *testing.T) {
 				}
 				e.mu.RLock()
 				if _, ok := e.rows[fmt.Sprintf("%d/%d", w, i)]; !ok {
-					t.Errorf("ahead %v: row %d/%d was acknowledged, but is not there", ahead, w, i)
+					t.Errorf("pipelined %v: row %d/%d was acknowledged, but is not there", ahead, w, i)
 				}
 				e.mu.RUnlock()
 			}
 		})
 		if got, want := len(e.rows), 32*50; got != want {
-			t.Errorf("ahead %v: rows: got %d, want %d", ahead, got, want)
+			t.Errorf("pipelined %v: rows: got %d, want %d", ahead, got, want)
 		}
 	}
 }
@@ -216,7 +216,7 @@ func TestRunEngine_MeasuresWhatWasAskedFor(t *testing.T) {
 func TestRunEngine_MeasuresEverything(t *testing.T) {
 	want := engineWorkloads()
 	if _, ok := anonymousBytes(); !ok {
-		t.Skip("the system says nothing of bytes and memory")
+		t.Skip("the system does not report disk writes and memory usage")
 	}
 	got := runShort(t, &sayingEngine{memoryEngine{rows: map[string][]byte{}}})
 	slices.Sort(got)
@@ -229,7 +229,7 @@ func TestRunEngine_MeasuresEverything(t *testing.T) {
 func TestLatencies_Percentile(t *testing.T) {
 	l := latencies{of: make([][]time.Duration, 2)}
 	if got := l.percentile(99); got != 0 {
-		t.Errorf("of nothing: got %v, want 0", got)
+		t.Errorf("without samples: got %v, want 0", got)
 	}
 	for i := range 100 {
 		l.add(i%2, time.Duration(99-i))

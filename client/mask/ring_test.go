@@ -88,7 +88,7 @@ func TestUnmask_RefusesEveryChangedCharacter(t *testing.T) {
 		}
 		for _, bad := range tampered {
 			if got, _, err := r.Unmask(bad); !errors.Is(err, mask.ErrInvalid) || got != "" {
-				t.Fatalf("%q for %q was taken as %q, %v", bad, text, got, err)
+				t.Fatalf("%q for %q was accepted as %q, %v", bad, text, got, err)
 			}
 		}
 	}
@@ -166,7 +166,7 @@ func TestRing_OldKeysUnmaskOnly(t *testing.T) {
 		t.Error("the newest key does not mask")
 	}
 	if _, _, err := next.Unmask(text); !errors.Is(err, mask.ErrInvalid) {
-		t.Errorf("a key that is gone still unmasks: %v", err)
+		t.Errorf("a removed key still unmasks: %v", err)
 	}
 	// The version is authenticated, so the same secret with another version is a different key.
 	moved := key(1)
@@ -210,7 +210,7 @@ func FuzzUnmask(f *testing.F) {
 			return
 		}
 		if version != 2 || masked(t, r, id) != text {
-			t.Errorf("%q was taken as %q of key %d", text, id, version)
+			t.Errorf("%q was accepted as %q of key %d", text, id, version)
 		}
 	})
 }

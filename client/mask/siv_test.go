@@ -61,11 +61,11 @@ func TestSIV_RefusesEveryFlippedBit(t *testing.T) {
 		flipped := bytes.Clone(sealed)
 		flipped[i/8] ^= 1 << (i % 8)
 		if _, ok := s.open(flipped, []byte("beside")); ok {
-			t.Errorf("bit %d of byte %d does not count", i%8, i/8)
+			t.Errorf("bit %d of byte %d is not authenticated", i%8, i/8)
 		}
 	}
 	if _, ok := s.open(sealed, []byte("besides")); ok {
-		t.Error("what is beside does not count")
+		t.Error("the associated data is not authenticated")
 	}
 }
 
@@ -107,6 +107,6 @@ func TestBase58_WidthsTellLengths(t *testing.T) {
 		}
 	}
 	if _, ok := decodeBase58(strings.Repeat("z", width(32))); ok {
-		t.Error("a number that 32 bytes do not hold was taken")
+		t.Error("accepted a number that does not fit in 32 bytes")
 	}
 }

@@ -73,7 +73,7 @@ type securedRun struct {
 func (s *securedRun) search(where string, data []byte) {
 	s.t.Helper()
 	if found := canaryIn(data); found != "" {
-		s.t.Errorf("%s has a secret: %s", where, found)
+		s.t.Errorf("%s leaks a secret: %s", where, found)
 	}
 }
 
@@ -115,7 +115,7 @@ func (s *securedRun) ask(ctx context.Context, succeeds bool, method, path, body 
 	if (err == nil) != succeeds {
 		s.t.Errorf("%s %s: %v", method, path, err)
 	}
-	s.search("the answer to "+method+" "+path, answer)
+	s.search("the response to "+method+" "+path, answer)
 	s.search("the error of "+method+" "+path, fmt.Append(nil, err))
 }
 

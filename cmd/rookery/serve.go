@@ -75,7 +75,7 @@ func serve(cmd *cobra.Command, args []string) error {
 	fmt.Fprint(cmd.OutOrStdout(), "Server available on: "+n.URL+"\n")
 	notifyReady(log)
 	if err := invite(cmd.Context(), cmd.OutOrStdout(), n); err != nil {
-		log.Warn("no join token was created", "err", err)
+		log.Warn("failed to create a join token", "err", err)
 	}
 	if cfg.Cluster.Join != "" {
 		go tellJoined(cmd.OutOrStdout(), n.Server.Cluster())

@@ -83,8 +83,8 @@ func TestProfiles(t *testing.T) {
 			wrong++
 		}
 	}
-	t.Logf("%d of %d thefts caught; %d of 40,000 customers asked in vain", caught, stolen, wrong)
+	t.Logf("%d of %d thefts caught; %d of 40,000 payments were false alarms", caught, stolen, wrong)
 	if caught*100 < stolen*90 || wrong > 20 {
-		t.Error("the profiles say too little")
+		t.Error("too few thefts caught, or too many false alarms")
 	}
 }

@@ -169,7 +169,7 @@ func TestQueue_BooksOnceAndInOrderWhileWorkersAreKilled(t *testing.T) {
 				}
 				got := slices.DeleteFunc(slices.Clone(account.Payments), func(id string) bool { return !strings.HasPrefix(id, fmt.Sprintf("payments/%d-", p)) })
 				if !slices.Equal(got, want) {
-					t.Errorf("%s has of producer %d\n%v, want\n%v", id, p, got, want)
+					t.Errorf("%s has, from producer %d,\n%v, want\n%v", id, p, got, want)
 				}
 			}
 			if account.Balance != sum {

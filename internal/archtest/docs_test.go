@@ -46,12 +46,12 @@ func deadEnds(pages map[string]string, isFile func(name string) bool, tests map[
 				to = name
 			}
 			if !isFile(to) || inside && !anchors[to+"#"+place] {
-				found = append(found, fmt.Sprintf("%s links to %s, which is not there", name, link[1]))
+				found = append(found, fmt.Sprintf("%s links to %s, which does not exist", name, link[1]))
 			}
 		}
 		for _, named := range pagePath.FindAllStringSubmatch(text, -1) {
 			if !isFile(named[1]) {
-				found = append(found, fmt.Sprintf("%s names %s, which is not there", name, named[1]))
+				found = append(found, fmt.Sprintf("%s names %s, which does not exist", name, named[1]))
 			}
 		}
 		for _, test := range pageTest.FindAllStringSubmatch(text, -1) {

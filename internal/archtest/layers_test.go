@@ -63,13 +63,13 @@ func climbs(files []sourceFile) []string {
 		}
 		from := floor(f.pkg)
 		if from < 0 {
-			found[fmt.Sprintf("package %s is on no floor: move it into one of the folders %s", f.pkg, strings.Join(floors, ", "))] = true
+			found[fmt.Sprintf("package %s is in no layer: move it into one of the directories %s", f.pkg, strings.Join(floors, ", "))] = true
 			continue
 		}
 		for _, imported := range f.imports() {
 			to, ours := withinModule(imported)
 			if ours && !f.test && floor(to) < from {
-				found[fmt.Sprintf("%s imports %s, which is on a higher floor", f.name, to)] = true
+				found[fmt.Sprintf("%s imports %s, which is in a higher layer", f.name, to)] = true
 			}
 		}
 	}
@@ -193,7 +193,7 @@ func (l layers) violations(files []sourceFile) []string {
 	}
 	for pkg := range packages {
 		if _, listed := l[pkg]; !listed && !isTestPackage(pkg) {
-			found = append(found, fmt.Sprintf("package %s is not in layers.txt: give it a line on its floor", pkg))
+			found = append(found, fmt.Sprintf("package %s is not in layers.txt: add a line for it in its layer", pkg))
 		}
 	}
 	for pkg, allowed := range l {
@@ -249,7 +249,7 @@ func TestLayers_PlanHasNoCircle(t *testing.T) {
 	var walk func(pkg string, road []string)
 	walk = func(pkg string, road []string) {
 		if slices.Contains(road, pkg) {
-			t.Fatalf("layers.txt goes round in a circle: %s", strings.Join(append(road, pkg), " -> "))
+			t.Fatalf("layers.txt has an import cycle: %s", strings.Join(append(road, pkg), " -> "))
 		}
 		if done[pkg] {
 			return
@@ -295,7 +295,7 @@ func TestLayers_FindPlantedMistakes(t *testing.T) {
 	}, "internal/storage/s_windows.go imports internal/server/api: if that is right, add it to the line of internal/storage in layers.txt")
 	// A package is missing from layers.txt.
 	f("internal/server/api:", map[string]string{"internal/server/api/a.go": "package api", "internal/util/u.go": "package util"},
-		"package internal/util is not in layers.txt: give it a line on its floor")
+		"package internal/util is not in layers.txt: add a line for it in its layer")
 	// The rules list a package that no longer exists, and a misspelled import.
 	f("internal/server/api: internal/sotrage\ninternal/gone:", map[string]string{"internal/server/api/a.go": "package api"},
 		"layers.txt lets internal/server/api import internal/sotrage, which it does not list",
@@ -339,16 +339,16 @@ func TestFloors_FindPlantedClimbs(t *testing.T) {
 	f := func(sources map[string]string, want ...string) {
 		t.Helper()
 		if diff := cmp.Diff(climbs(parseTree(t, plant(t, sources))), want); diff != "" {
-			t.Errorf("climbs (-got +want):\n%s", diff)
+			t.Errorf("upward imports (-got +want):\n%s", diff)
 		}
 	}
 	server := `import _ "` + module + `/internal/server/api"`
 	f(map[string]string{"internal/storage/table/t.go": "package table\n" + server},
-		"internal/storage/table/t.go imports internal/server/api, which is on a higher floor")
+		"internal/storage/table/t.go imports internal/server/api, which is in a higher layer")
 	f(map[string]string{"internal/storage/storagetest/s.go": "package storagetest\n" + server},
-		"internal/storage/storagetest/s.go imports internal/server/api, which is on a higher floor")
+		"internal/storage/storagetest/s.go imports internal/server/api, which is in a higher layer")
 	f(map[string]string{"internal/util/u.go": "package util"},
-		"package internal/util is on no floor: move it into one of the folders server, tasks, cluster, database, query, documents, storage, base")
+		"package internal/util is in no layer: move it into one of the directories server, tasks, cluster, database, query, documents, storage, base")
 	// Accepted: imports from a lower layer, within a layer, from outside internal, and in tests.
 	f(map[string]string{
 		"internal/server/node/n.go":        "package node\n" + server,

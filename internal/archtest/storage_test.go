@@ -76,13 +76,13 @@ func strayImports(f sourceFile) []string {
 	for _, imported := range f.imports() {
 		switch {
 		case slices.Contains([]string{"os", "io/ioutil", "os/exec", "os/signal"}, imported):
-			found = append(found, fmt.Sprintf("%s imports %s: go through vfs, so that a test can pull the plug", f.name, imported))
+			found = append(found, fmt.Sprintf("%s imports %s: go through vfs, so that a test can simulate a power cut", f.name, imported))
 		case imported == "math/rand", imported == "crypto/rand":
 			found = append(found, fmt.Sprintf("%s imports %s: take a *rand.Rand of math/rand/v2 from the caller", f.name, imported))
 		case imported == "net" || strings.HasPrefix(imported, "net/"):
-			found = append(found, fmt.Sprintf("%s imports %s: these floors know no network", f.name, imported))
+			found = append(found, fmt.Sprintf("%s imports %s: these layers must not use the network", f.name, imported))
 		case within(f.pkg, []string{"internal/storage", "internal/base/sortkey"}) && isOutside(imported):
-			found = append(found, fmt.Sprintf("%s imports %s: storage floors use the standard library and %s", f.name, imported, strings.Join(outsideModules, ", ")))
+			found = append(found, fmt.Sprintf("%s imports %s: storage layers may only use the standard library and %s", f.name, imported, strings.Join(outsideModules, ", ")))
 		}
 	}
 	return found
@@ -145,7 +145,7 @@ func TestStorage_FindPlantedMistakes(t *testing.T) {
 	const sources = "package storage\nimport (\n\"math/rand/v2\"\n\"os\"\nclock \"time\"\n)\nvar a = clock.Now()\nvar b = rand.IntN(3)\n" +
 		"var c = rand.New(rand.NewPCG(1, 2))\nvar d = os.Args\nvar e clock.Duration = clock.Second\n"
 	f("internal/storage/journal/j.go", sources,
-		"internal/storage/journal/j.go imports os: go through vfs, so that a test can pull the plug",
+		"internal/storage/journal/j.go imports os: go through vfs, so that a test can simulate a power cut",
 		"internal/storage/journal/j.go:7: clock.Now: take the time from the clock in Options",
 		"internal/storage/journal/j.go:8: rand.IntN: draw from a *rand.Rand that the caller seeded")
 	// Tests, test helpers and the real file system are exempt.
@@ -161,5 +161,5 @@ func TestStorage_FindPlantedMistakes(t *testing.T) {
 		"internal/storage/table/loop.go:3: time.NewTimer: take the time from the clock in Options")
 	// Third-party modules are restricted.
 	f("internal/storage/z.go", "package storage\nimport (\n_ \"github.com/klauspost/compress/s2\"\n_ \"go.etcd.io/bbolt\"\n)\n",
-		"internal/storage/z.go imports go.etcd.io/bbolt: storage floors use the standard library and "+strings.Join(outsideModules, ", "))
+		"internal/storage/z.go imports go.etcd.io/bbolt: storage layers may only use the standard library and "+strings.Join(outsideModules, ", "))
 }

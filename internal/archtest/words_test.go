@@ -44,7 +44,7 @@ func TestFiles_NameNoMachine(t *testing.T) {
 			continue
 		}
 		for _, line := range mentions(text) {
-			t.Errorf("%s names a machine: %.200s", name, line)
+			t.Errorf("%s has a machine-specific path or URL: %.200s", name, line)
 		}
 	}
 }
@@ -76,7 +76,7 @@ func repositoryFiles(t *testing.T) []string {
 	git.Dir = root
 	out, err := git.Output()
 	if err != nil {
-		t.Skipf("no git here, so nothing tells which files belong to the repository: %v", err)
+		t.Skipf("cannot list the files of the repository with git: %v", err)
 	}
 	return strings.Split(strings.TrimRight(string(out), "\x00"), "\x00")
 }

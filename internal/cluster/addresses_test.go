@@ -40,7 +40,7 @@ func TestMeet_FindsAClusterThatHasMoved(t *testing.T) {
 		s.move(map[string]string{"a": "a2", "b": "b2", "c": "c2"})
 		time.Sleep(10 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
 		if lead := s.nodes[0].Leadership(); lead.Leader != "" {
-			t.Fatalf("node %s leads, and nobody can have told the others where it is", lead.Leader)
+			t.Fatalf("node %s is the leader, although no node knows the new addresses", lead.Leader)
 		}
 		for _, n := range s.nodes[1:] {
 			if _, err := n.Meet(t.Context(), "a2"); err != nil {
@@ -66,7 +66,7 @@ func TestSetAddress_FindsANode(t *testing.T) {
 		}
 		_, err := s.nodes[0].SetAddress(t.Context(), "", "Z", "http://z", "z")
 		if _, ok := errors.AsType[*state.NodeMissingError](err); !ok {
-			t.Errorf("a node that there is not: %v", err)
+			t.Errorf("unknown node: got %v", err)
 		}
 	})
 }

@@ -99,14 +99,14 @@ func TestPropose_AnswersWhenApplied(t *testing.T) {
 	select {
 	case <-changed:
 	default:
-		t.Error("a decision did not ring")
+		t.Error("the channel from Changed was not closed")
 	}
 	d, ok := c.State().Database("shop")
 	if !ok || d.Etag != r.Index || len(d.ID) != 22 || d.Topology.TopologyID == d.ID || !d.Topology.NodesModifiedAt.Equal(noon) {
 		t.Errorf("database = %+v, index %d", d, r.Index)
 	}
 	if _, ok := before.Database("shop"); ok {
-		t.Error("the State from before has changed")
+		t.Error("the earlier State was modified")
 	}
 	_, err := c.Propose(t.Context(), cluster.Proposal{Command: state.CreateDatabase{Name: "SHOP"}})
 	if _, ok := errors.AsType[*state.DatabaseExistsError](err); !ok {
@@ -178,7 +178,7 @@ func TestOpen_RestoresTheState(t *testing.T) {
 			t.Fatalf("start %d:\ngot  %s\nwant %s", i, stateText(c.State()), want)
 		}
 		if c.State().Index <= index {
-			t.Fatalf("start %d: index %d does not follow on %d", i, c.State().Index, index)
+			t.Fatalf("start %d: index %d is not greater than %d", i, c.State().Index, index)
 		}
 		for k := range 7 {
 			propose(t, c, state.CreateDatabase{Name: fmt.Sprint("db", i, "-", k), Record: json.RawMessage(`{"Sorters":{"a":"<&>"},"X":[1.50]}`)})
@@ -236,7 +236,7 @@ func TestCluster_ManyProposersAtOnce(t *testing.T) {
 					return
 				}
 				if _, ok := c.State().Database(fmt.Sprint(i, "-", k)); !ok {
-					t.Error("an acknowledged decision cannot be seen")
+					t.Error("an acknowledged command is not visible")
 				}
 				indexes[i] = append(indexes[i], r.Index)
 			}
@@ -253,7 +253,7 @@ func TestCluster_ManyProposersAtOnce(t *testing.T) {
 		}
 	}
 	if len(seen) != proposers*each {
-		t.Errorf("%d decisions, want %d", len(seen), proposers*each)
+		t.Errorf("%d commands, want %d", len(seen), proposers*each)
 	}
 }
 
@@ -355,7 +355,7 @@ func TestCluster_SurvivesPowerCuts(t *testing.T) {
 	counting := memfs.New()
 	all := work(counting)
 	if len(all) != decisions+1 {
-		t.Fatalf("the run without a cut stopped after %d decisions", len(all)-1)
+		t.Fatalf("the run without a cut stopped after %d commands", len(all)-1)
 	}
 	step := 1
 	if testing.Short() {
@@ -373,7 +373,7 @@ func TestCluster_SurvivesPowerCuts(t *testing.T) {
 			}
 			got := databaseNames(c.State())
 			if got != all[acked] && (acked == decisions || got != all[acked+1]) {
-				t.Errorf("op %d, %v: databases %q after %d acknowledged decisions, want %q or one more", op, mode, got, acked, all[acked])
+				t.Errorf("op %d, %v: databases %q after %d acknowledged commands, want %q or one more", op, mode, got, acked, all[acked])
 			}
 			if _, err := c.Propose(t.Context(), cluster.Proposal{Command: state.CreateDatabase{Name: "after"}}); err != nil {
 				t.Errorf("op %d, %v: %v", op, mode, err)

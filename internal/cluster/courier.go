@@ -26,7 +26,7 @@ func (k *courierOf) SendSnapshot(to uint64, message []byte) {
 			err = c.sendSnapshot(k.ctx, to, rows, message)
 		}
 		if err != nil && k.ctx.Err() == nil {
-			c.options.Logger.Warn("a node did not get the state of the cluster", "raft_id", to, "err", err)
+			c.options.Logger.Warn("failed to send a Raft snapshot", "raft_id", to, "err", err)
 		}
 		// fails only on shutdown, when the report is not needed
 		_ = c.call(k.ctx, func() { c.log.SnapshotSent(to, err == nil) })
@@ -62,7 +62,7 @@ func (c *Cluster) sendSnapshot(ctx context.Context, to uint64, rows *values.Snap
 // starts another transfer has abandoned the previous one.
 func (c *Cluster) receiveSnapshot(ctx context.Context, conn *transport.Conn) {
 	if err := c.takeSnapshot(ctx, conn); err != nil {
-		c.options.Logger.Warn("the state of the cluster did not arrive", "from", conn.Peer.Tag, "err", err)
+		c.options.Logger.Warn("failed to receive a Raft snapshot", "from", conn.Peer.Tag, "err", err)
 		_ = conn.Send(refusedKind, []byte(err.Error())) // best effort: the sender may be gone
 		return
 	}

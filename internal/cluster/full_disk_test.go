@@ -62,7 +62,7 @@ func TestPropose_RefusedByAFullDiskStaysRefused(t *testing.T) {
 			}
 			err := try(cmd)
 			if !errors.As(err, new(*storage.DiskFullError)) || errors.As(err, new(*cluster.UncertainError)) {
-				t.Errorf("%s on a full disk: %v, want a *storage.DiskFullError, and no doubt", cmd.Type(), err)
+				t.Errorf("%s on a full disk: %v, want a *storage.DiskFullError that is not uncertain", cmd.Type(), err)
 			}
 		}
 	}
@@ -82,7 +82,7 @@ func TestPropose_RefusedByAFullDiskStaysRefused(t *testing.T) {
 	check("after a deletion", 0)
 	disk.SetSizeBytesMax(0)
 	propose(t, c, state.CreateDatabase{Name: "later"})
-	check("with room again", 1)
+	check("with free space again", 1)
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -164,12 +164,12 @@ func TestPropose_SaysWhetherItsOutcomeIsOpen(t *testing.T) {
 		}
 		_, err := leader.Propose(ctx, cluster.Proposal{Command: state.CreateDatabase{Name: "never"}})
 		if errors.As(err, new(*cluster.UncertainError)) || !errors.Is(err, context.Canceled) {
-			t.Errorf("a command that was withdrawn: %v, want only that of the context", err)
+			t.Errorf("a command that was withdrawn: %v, want only the context's error", err)
 		}
 		s.network.Heal(leader.address)
 		s.decide(leader, state.CreateDatabase{Name: "later"})
 		if exists(leader.Cluster, "never") {
-			t.Error("what was withdrawn has taken place")
+			t.Error("a withdrawn command took effect")
 		}
 	})
 }

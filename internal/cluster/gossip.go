@@ -61,7 +61,7 @@ func (c *Cluster) hear(from uint64, message []byte) {
 	}
 	c.gossip.mu.Unlock()
 	if err != nil {
-		c.options.Logger.Debug("what a node said is ignored", "raft_id", from, "err", err)
+		c.options.Logger.Debug("ignored an invalid gossip message", "raft_id", from, "err", err)
 		return
 	}
 	if answer != nil {

@@ -15,7 +15,7 @@ func (n *node) told(t *testing.T) string {
 	var b strings.Builder
 	for _, told := range n.Told() {
 		if r, err := peers.DecodeRecord(told.Text); err != nil || r.Version != told.Tag {
-			t.Errorf("node %s says %+v, error %v", told.Tag, r, err)
+			t.Errorf("status of node %s is %+v, error %v", told.Tag, r, err)
 		}
 		b.WriteString(told.Tag + strings.Repeat(".", int(time.Since(told.At)/time.Second)) + " ")
 	}

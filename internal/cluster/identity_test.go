@@ -92,7 +92,7 @@ func TestOpen_KnowsItsClusterBeforeItsLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	if c := open(t, options(disk)); c.Tag() != "D" || c.State().ClusterID != identity.ClusterID || c.State().Index != 0 {
-		t.Errorf("it takes itself for node %s of %s, at %d", c.Tag(), c.State().ClusterID, c.State().Index)
+		t.Errorf("opened as node %s of cluster %s, at index %d", c.Tag(), c.State().ClusterID, c.State().Index)
 	}
 }
 
@@ -103,6 +103,6 @@ func TestOpen_RefusesSeveralNodesWithoutIdentity(t *testing.T) {
 	clustertest.Found(t, disk, "System", "B", state.Node{Tag: "A"}, state.Node{Tag: "B"})
 	forgetIdentity(t, disk)
 	if _, err := cluster.Open(options(disk)); fault.Of(err) != fault.Corrupt {
-		t.Errorf("got %v, want that the data is corrupt", err)
+		t.Errorf("got %v, want an error of kind Corrupt", err)
 	}
 }

@@ -79,7 +79,7 @@ func (k *keeper) lead(ctx context.Context) {
 		case !ok:
 		case !m.Active && node.Instance != "" && node.Role != state.Member && k.isDue(m.RaftID):
 			if err := k.briefly(ctx, func(ctx context.Context) error { return c.adopt(ctx, node) }); err != nil {
-				c.options.Logger.Debug("a new node does not answer yet", "node", node.Tag, "err", err)
+				c.options.Logger.Debug("failed to adopt new node", "node", node.Tag, "err", err)
 				k.giveUp(ctx, node, err)
 			}
 		case m.Active && !m.Votes && node.Role == state.Promotable && m.Matches+catchingUpEntries >= last && m.Matches > 0 && c.State().Voters() < votersMax:
@@ -89,7 +89,7 @@ func (k *keeper) lead(ctx context.Context) {
 				return err
 			})
 			if err != nil {
-				c.options.Logger.Debug("a node does not vote yet", "node", node.Tag, "err", err)
+				c.options.Logger.Debug("failed to promote node", "node", node.Tag, "err", err)
 			}
 		}
 	}
@@ -117,13 +117,13 @@ func (k *keeper) giveUp(ctx context.Context, n state.Node, why error) {
 	if !ok || !refused.Refuses || refused.Forming && c.identity.Load().Instance < n.Instance {
 		return
 	}
-	c.options.Logger.Warn("a node that was added does not join", "node", n.Tag, "err", why)
+	c.options.Logger.Warn("added node refuses to join, removing it", "node", n.Tag, "err", why)
 	err := k.within(ctx, changeTimeout, func(ctx context.Context) error {
 		_, err := c.proposeChange(ctx, Proposal{Command: state.RemoveNode{Tag: n.Tag}}, raft.Remove, n.ID())
 		return err
 	})
 	if err != nil {
-		c.options.Logger.Debug("it is not removed yet", "node", n.Tag, "err", err)
+		c.options.Logger.Debug("failed to remove node", "node", n.Tag, "err", err)
 	}
 }
 
@@ -154,7 +154,7 @@ func (k *keeper) greet(ctx context.Context) {
 				return c.leave()
 			}
 			if err := c.onLoop(ctx, leave); err != nil {
-				c.options.Logger.Error("this node was removed from its cluster, and cannot begin anew", "err", err)
+				c.options.Logger.Error("this node was removed from its cluster, and failed to reset its log", "err", err)
 			}
 			return
 		}

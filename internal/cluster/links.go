@@ -203,7 +203,7 @@ func (c *Cluster) answerer(answer func(ctx context.Context, question []byte) (an
 			err = conn.Send(kind, text)
 		}
 		if err != nil {
-			c.options.Logger.Debug("another node got no answer", "node", conn.Peer.Tag, "err", err)
+			c.options.Logger.Debug("failed to send a response to a node", "node", conn.Peer.Tag, "err", err)
 			return
 		}
 		_, _, _ = conn.Receive() // wait until the peer has read the response and closed

@@ -47,11 +47,11 @@ func TestMachine_AnswersInTheOrderOfTheLog(t *testing.T) {
 	m.Publish()
 	for _, e := range entries {
 		if got := <-answers; got.Index != e.Index {
-			t.Fatalf("the answer about entry %d came when that about %d was due", got.Index, e.Index)
+			t.Fatalf("got the result of entry %d, want entry %d", got.Index, e.Index)
 		}
 	}
 	if len(m.waiting) > 0 {
-		t.Errorf("%d wait for an answer that was given", len(m.waiting))
+		t.Errorf("%d proposals are still pending after their results were delivered", len(m.waiting))
 	}
 }
 

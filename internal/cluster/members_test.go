@@ -67,7 +67,7 @@ func TestChangeMembers_TellsWhoIsSilent(t *testing.T) {
 			err := s.change(first, cluster.MemberChange{Remove: tag})
 			silent, ok := errors.AsType[*cluster.NoMajorityError](err)
 			if !ok || !slices.Equal(silent.Silent, []string{tag}) || !strings.Contains(err.Error(), "rookery cluster recover") {
-				t.Errorf("the operator hears %v", err)
+				t.Errorf("got %v, want a NoMajorityError with the remedy", err)
 			}
 		}
 		s.network.Heal(others[1].address)

@@ -62,7 +62,7 @@ func TestRecover_GoesOnAlone(t *testing.T) {
 		}
 		done, err := cluster.Recover(options(last.disk), true)
 		if err != nil || cmp.Diff(done, plan) != "" {
-			t.Fatalf("it did %+v: %v", done, err)
+			t.Fatalf("Recover = %+v, %v, want the plan of the dry run", done, err)
 		}
 		s.start(last)
 		s.network.Heal(last.address)
@@ -83,7 +83,7 @@ func TestRecover_GoesOnAlone(t *testing.T) {
 		time.Sleep(5 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
 		for _, p := range lost[0].Peers(t.Context()) {
 			if p.Tag == tag && (p.Err == nil || !strings.Contains(p.Err.Error(), "restart that node with --join")) {
-				t.Errorf("a node that was left behind hears %v", p.Err)
+				t.Errorf("a node that was left out gets the error %v", p.Err)
 			}
 		}
 		for _, n := range lost {
@@ -92,7 +92,7 @@ func TestRecover_GoesOnAlone(t *testing.T) {
 			}
 			time.Sleep(tick) //nolint:forbidigo // in the bubble it is the time of the nodes
 			if !n.HasFormerDatabases() {
-				t.Errorf("node %s takes its old databases for new ones", n.Tag())
+				t.Errorf("node %s does not report its pre-join databases", n.Tag())
 			}
 		}
 		s.wantSame()
@@ -124,15 +124,15 @@ func TestRecover_IsOneStep(t *testing.T) {
 			_, IsAlone := errors.AsType[*cluster.RecoveryError](err)
 			switch {
 			case failed == nil && !IsAlone:
-				t.Fatalf("after operation %d it was done, and is not: %v", op, err)
+				t.Fatalf("cut at operation %d: Recover succeeded, but the node is not recovered: %v", op, err)
 			case !IsAlone && (err != nil || cmp.Diff(left, plan) != ""):
-				t.Fatalf("after operation %d there is something else: %+v, %v", op, left, err)
+				t.Fatalf("cut at operation %d: the node is neither unchanged nor recovered: %+v, %v", op, left, err)
 			case !IsAlone:
 				before++
 			}
 			if failed == nil {
 				if before < 3 {
-					t.Errorf("only %d cuts came before it was done", before)
+					t.Errorf("only %d cuts came before the commit", before)
 				}
 				return
 			}

@@ -66,12 +66,12 @@ func TestRemoval_LeavesTheDeadAlone(t *testing.T) {
 		before := s.network.Dials(gone.address)
 		time.Sleep(time.Minute) //nolint:forbidigo // in the bubble it is the time of the nodes
 		if more := s.network.Dials(gone.address) - before; more > 0 {
-			t.Errorf("it was looked for %d times more", more)
+			t.Errorf("it was dialed %d more times", more)
 		}
 		s.network.Heal(gone.address)
 		time.Sleep(10 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
 		if now := gone.State(); len(now.Nodes) != 1 {
-			t.Errorf("back again, it takes itself for a member: %+v", now.Nodes)
+			t.Errorf("after its return, the node still acts as a member: %+v", now.Nodes)
 		}
 	})
 }
@@ -98,12 +98,12 @@ func TestRemoval_ReadsNothingOld(t *testing.T) {
 		}
 		s.network.Cut(gone.address)
 		if gone.State().ClusterID != leader.State().ClusterID {
-			t.Fatal("it was told already: the test shows nothing")
+			t.Fatal("test setup failed: the node was already notified")
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if err := gone.Barrier(ctx); err == nil {
-			t.Error("it answers, though others decide without it")
+			t.Error("Barrier succeeded on a removed node")
 		}
 	})
 }

@@ -37,13 +37,13 @@ func (c *Cluster) beginRun(forgot bool) error {
 	}
 	if forgot {
 		id.Runs = nil // votes may be lost, so peers must not take this for the node that cast them
-		c.options.Logger.Error("the end of the cluster's log is lost, and with it what this node has confirmed to others", "remedy", remedyForCopies(id.Tag))
+		c.options.Logger.Error("the end of the Raft log is lost, including entries and votes that this node has acknowledged", "remedy", remedyForCopies(id.Tag))
 	}
 	id.Starts++
 	id.Runs = append(slices.Clone(id.Runs[max(0, len(id.Runs)+1-runsMax):]), uint32(c.newTicket()))
 	err := c.store.Save(raftstore.Batch{Identity: &id, Also: func(tx *storage.WriteTx) error { tx.MakesRoom(); return nil }})
 	if storage.IsDiskFull(err) {
-		c.options.Logger.Warn("this start of the node is not counted, as the disk is full", "err", err)
+		c.options.Logger.Warn("failed to record this start of the node, because the disk is full", "err", err)
 		id.Runs = nil // peers do not check a node without incarnations
 	} else if err != nil {
 		return err

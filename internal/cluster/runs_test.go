@@ -20,10 +20,10 @@ func wantStopped(t *testing.T, n *node) {
 	select {
 	case <-n.Ended():
 		if err := n.Failed(); err == nil || !strings.Contains(err.Error(), "'rookery cluster remove URL ") {
-			t.Errorf("it has ended with %v", err)
+			t.Errorf("the Raft loop exited with %v", err)
 		}
 	case <-time.After(time.Minute):
-		t.Errorf("a copy of node %s is not noticed", n.Tag())
+		t.Errorf("a copy of node %s was not detected", n.Tag())
 	}
 }
 
@@ -132,7 +132,7 @@ func damaged(t *testing.T, left *memfs.FS) *memfs.FS {
 			_ = c.Close() // the corrupted record was no longer needed
 		}
 	}
-	t.Fatal("no damage is noticed")
+	t.Fatal("no corruption was detected")
 	return nil
 }
 
@@ -170,7 +170,7 @@ func TestCluster_JoiningIsNoStart(t *testing.T) {
 			}
 			time.Sleep(5 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
 			if len(n.State().Nodes) == 1 != (change.Add == nil) || n.Run() != before {
-				s.t.Errorf("after %+v: %d nodes, start %d, and %d before", change, len(n.State().Nodes), n.Run(), before)
+				s.t.Errorf("after %+v: %d nodes, incarnation %d, want %d", change, len(n.State().Nodes), n.Run(), before)
 			}
 		}
 	})

@@ -75,7 +75,7 @@ func TestSealed_NothingIsInClear(t *testing.T) {
 	propose(t, c, values.SeedIdentity{Name: "db", Identity: strings.ToUpper(marker) + "|", Value: 9})
 	_, err = ask(values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: marker + "|", Count: 0}}})
 	if !strings.Contains(fmt.Sprint(err), "Count") {
-		t.Errorf("what is sealed was not looked at before: %v", err)
+		t.Errorf("the command was not validated before it was sealed: %v", err)
 	}
 
 	want := fmt.Sprintf("rvn-atomic/superman/d %d {\"Object\":{\"Id\":\"superman/d\"}}\nsuperman/Second %d {\"Object\":2,\"@metadata\":{\"a\":\"superman\"}}\nsuperman| 9\n",
@@ -102,7 +102,7 @@ func TestSealed_NothingIsInClear(t *testing.T) {
 	c = open(t, withKey(t, options(disk), 2)) // the wrong key
 	err = c.ViewValues("db", func(v *values.View) error {
 		if n, err := v.Counts(); err != nil || n.CompareExchange != 2 {
-			t.Errorf("%+v, %v: they need no key", n, err)
+			t.Errorf("Counts = %+v, %v; it must work without the key", n, err)
 		}
 		for _, err := range v.List("") {
 			return err
@@ -237,7 +237,7 @@ func TestSealed_OpensInItsPlaceOnly(t *testing.T) {
 	a, b, doc := sealed.Exchanges[0], sealed.Exchanges[1], sealed.Documents[0]
 	const nonceText = 1 + 24*4/3 // length of the nonce's prefix in the JSON string
 	if a.Key != doc.ID || string(a.Value[:nonceText]) == string(b.Value[:nonceText]) {
-		t.Fatalf("names are sealed alike, values never: %+v", sealed)
+		t.Fatalf("want deterministic names and distinct nonces for values: %+v", sealed)
 	}
 	read := func(x values.ExchangeWrite) error {
 		t.Helper()

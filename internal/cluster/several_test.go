@@ -126,7 +126,7 @@ func (s *several) decide(n *node, cmd state.Command) {
 	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
 	defer cancel()
 	if _, err := n.Propose(ctx, cluster.Proposal{Command: cmd}); err != nil {
-		s.t.Fatalf("nobody has decided %#v: %v", cmd, err)
+		s.t.Fatalf("propose %#v: %v", cmd, err)
 	}
 }
 
@@ -141,7 +141,7 @@ func (s *several) leader(nodes ...*node) *node {
 		}
 		time.Sleep(tick) //nolint:forbidigo // in the bubble it is the time of the nodes
 	}
-	s.t.Fatal("nobody leads")
+	s.t.Fatal("no leader")
 	return nil
 }
 
@@ -206,7 +206,7 @@ func TestPropose_GoesOnAfterItWasOvertaken(t *testing.T) {
 		s.decide(s.without(old)[0], state.CreateDatabase{Name: "won"})
 		select {
 		case err := <-late:
-			t.Fatalf("answered while nobody could know: %v", err)
+			t.Fatalf("Propose returned during the partition: %v", err)
 		default:
 		}
 		s.network.Heal(old.address)
@@ -233,14 +233,14 @@ func TestPropose_WithoutAMajority(t *testing.T) {
 		defer cancel()
 		_, err := s.nodes[0].Propose(ctx, cluster.Proposal{Command: state.CreateDatabase{Name: "never"}})
 		if _, ok := errors.AsType[*raft.NoLeaderError](err); !ok {
-			s.t.Errorf("got %v, want that there is no leader", err)
+			s.t.Errorf("got %v, want a NoLeaderError", err)
 		}
 		for _, n := range s.nodes {
 			s.network.Heal(n.address)
 		}
 		s.wantSame()
 		if _, ok := s.nodes[0].State().Database("never"); ok {
-			s.t.Error("what was answered as not done was done")
+			s.t.Error("a command that was reported as failed took effect")
 		}
 	})
 }
@@ -257,7 +257,7 @@ func TestBarrier_KnowsWhatOthersWereTold(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got, want := contents(t, reader.Cluster, "db"), fmt.Sprintf("n| %d\n", i+1); got != want {
-				t.Fatalf("node %s reads %q after node %s was told %q", reader.Tag(), got, writer.Tag(), want)
+				t.Fatalf("node %s reads %q after node %s acknowledged %q", reader.Tag(), got, writer.Tag(), want)
 			}
 		}
 	})
@@ -286,7 +286,7 @@ func TestOpen_KnowsWhatItHadShown(t *testing.T) {
 				for i, n := range s.nodes {
 					s.start(n)
 					if got := n.State().Index; got < shown[i] {
-						t.Errorf("node %s had shown the State at %d, and has that at %d", n.Tag(), shown[i], got)
+						t.Errorf("node %s had published index %d, but restarted at %d", n.Tag(), shown[i], got)
 					}
 				}
 			})

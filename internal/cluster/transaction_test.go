@@ -55,7 +55,7 @@ func TestTransaction_AllOrNothing(t *testing.T) {
 			t.Errorf("got %v, want a conflict about %q", err, what)
 		}
 		if contents(t, c, "db") != before || pendingOf(t, c, "db", 0) != rows {
-			t.Errorf("a transaction that lost has left something: %s%s", contents(t, c, "db"), pendingOf(t, c, "db", 0))
+			t.Errorf("a conflicting transaction made changes: %s%s", contents(t, c, "db"), pendingOf(t, c, "db", 0))
 		}
 	}
 	value := json.RawMessage(`{"Object":1}`)
@@ -79,7 +79,7 @@ func TestTransaction_AllOrNothing(t *testing.T) {
 	}
 	propose(t, c, values.Transaction{Name: "db", Unguarded: true, Documents: []values.DocumentWrite{document("free", 99)}})
 	if got := contents(t, c, "db"); got != "" {
-		t.Errorf("guards of a transaction that wants none: %s", got)
+		t.Errorf("an unguarded transaction wrote guards: %s", got)
 	}
 	want = fmt.Sprintf("%d: USERS/1 b\n%d: free{\"of\":\"free\"}\n", second, second+1)
 	if got := pendingOf(t, c, "db", first); got != want {
@@ -110,7 +110,7 @@ func TestTransaction_RepeatedRequestsGetTheFirstOutcome(t *testing.T) {
 	}
 	// the conflict is repeated, although the document is deleted by now
 	if _, again := once("lost", 0); lost == nil || again == nil || again.Error() != lost.Error() {
-		t.Errorf("repeated after it lost: %v, want %v", again, lost)
+		t.Errorf("retry after a conflict: %v, want %v", again, lost)
 	}
 	if got := contents(t, c, "db"); got != "" {
 		t.Errorf("a repeated request did something: %s", got)

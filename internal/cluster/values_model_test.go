@@ -197,7 +197,7 @@ func TestValues_MatchMaps(t *testing.T) {
 				}
 				c = reopen()
 			},
-			"anew": func(t *rapid.T) {
+			"recreate": func(t *rapid.T) {
 				d, _ := c.State().Database("db")
 				ask("", state.DeleteDatabases{Names: []string{"db"}})
 				ask("", state.ConfirmDeletion{Name: "db", DatabaseID: d.ID, Tag: "A"})

@@ -76,7 +76,7 @@ func TestDo_RunsTheNextBatchWhileOneIsWritten(t *testing.T) {
 		}
 	}
 	if got := text(t, db, "a"); got != `{"v":1}` || text(t, db, "b4") == "" {
-		t.Errorf("a reader sees %s after the answers", got)
+		t.Errorf("a reader sees %s after the commands completed", got)
 	}
 	if s := db.Env().Stats(); s.Commits != before.Commits+2 || s.CommitsAhead != 1 {
 		t.Errorf("%d commits, %d of them ahead of another; want 2 and 1", s.Commits-before.Commits, s.CommitsAhead)
@@ -102,16 +102,16 @@ func TestDo_AFailedWriteTakesTheNextBatchWithIt(t *testing.T) {
 			open := ahead(t, db, disk, put("a", `{"v":1}`), others...)
 			for i, err := range open(cause) {
 				if !errors.Is(err, cause) {
-					t.Errorf("command %d was answered %v, want %v", i, err, cause)
+					t.Errorf("command %d: got %v, want %v", i, err, cause)
 				}
 			}
 			if got := text(t, db, "a"); got != `{"v":0}` || text(t, db, "b") != "" || text(t, db, "c") != "" {
-				t.Errorf("reads find a=%s, want what was answered", got)
+				t.Errorf("got a=%s, want the acknowledged state", got)
 			}
 			_ = db.Close() // reports the failure
 			again := open2(t, inner)
 			if got := text(t, again, "a"); got != `{"v":0}` || text(t, again, "b") != "" {
-				t.Errorf("opened anew: a=%s, want what was answered", got)
+				t.Errorf("after reopening: a=%s, want the acknowledged state", got)
 			}
 		})
 	}
@@ -144,7 +144,7 @@ func TestDo_FullDiskTakesTheNextBatchWithIt(t *testing.T) {
 	all.Wait()
 	for i, err := range []error{first, second, third} {
 		if _, ok := errors.AsType[*storage.DiskFullError](err); !ok {
-			t.Errorf("command %d was answered %v, want *storage.DiskFullError", i, err)
+			t.Errorf("command %d: got %v, want *storage.DiskFullError", i, err)
 		}
 	}
 	must(t, db.Failed())

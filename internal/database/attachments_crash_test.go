@@ -71,7 +71,7 @@ func wantWholeOrNothing(t *testing.T, disk *memfs.FS, content string, acked bool
 		_, there, err = db.Store().Attachment(tx, "a", "x")
 		chunks, _ := tx.Sections("blob-chunks")
 		if left := db.Store().Blobs().Stats(tx).Loose; left != 0 || !there && chunks.State().Rows != 0 {
-			t.Errorf("%d numbers and %d chunks are left over", left, chunks.State().Rows)
+			t.Errorf("%d loose streams and %d chunks are left over", left, chunks.State().Rows)
 		}
 		return err
 	}))

@@ -184,7 +184,7 @@ func (m *attachmentMachine) take(t *rapid.T, moves bool) {
 	}
 	if !from.exists || !to.exists || !there || taken {
 		if err == nil {
-			t.Fatalf("%+v was done", in)
+			t.Fatalf("%+v succeeded, want an error", in)
 		}
 		return
 	}

@@ -72,7 +72,7 @@ func TestEnvironments_TellTheirIO(t *testing.T) {
 		t.Errorf("%+v", events)
 	}
 	if open := envs[0].Transactions(); len(open) != 0 {
-		t.Errorf("nobody does anything, but %+v", open)
+		t.Errorf("an idle database has open transactions: %+v", open)
 	}
 	select {
 	case <-db.Closing():
@@ -95,7 +95,7 @@ func TestBatches_TellsOfThoseThatFailed(t *testing.T) {
 	defer db.Close()
 	disk.Fail(journalWrites)
 	if err := db.Do(t.Context(), put("a", `{}`)); err == nil {
-		t.Fatal("a broken disk took a write")
+		t.Fatal("a write succeeded on a broken disk")
 	}
 	if b := db.Batches(); b.Commands != 1 || b.Refused != 1 {
 		t.Errorf("%d commands, %d refused", b.Commands, b.Refused)

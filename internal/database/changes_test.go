@@ -51,7 +51,7 @@ func told(t testing.TB, s *changes.Subscription, etags bool) (out []string) {
 func wantTold(t testing.TB, s *changes.Subscription, want ...string) {
 	t.Helper()
 	if diff := cmp.Diff(want, told(t, s, false)); diff != "" {
-		t.Errorf("told (-want +got):\n%s", diff)
+		t.Errorf("events (-want +got):\n%s", diff)
 	}
 }
 
@@ -72,7 +72,7 @@ func TestChanges_WhatWasRefusedIsNotTold(t *testing.T) {
 			got[line]++
 		}
 		if diff := cmp.Diff(map[string]int{"Put a": 1, "Put b": 1}, got); diff != "" {
-			t.Errorf("%d guilty: told (-want +got):\n%s", guilty, diff)
+			t.Errorf("%d failing commands: events (-want +got):\n%s", guilty, diff)
 		}
 	}
 }
@@ -102,7 +102,7 @@ func TestChanges_OfAFailedCommitAreNotTold(t *testing.T) {
 	open := ahead(t, db, disk, put("a", `{}`), put("b", `{}`))
 	for i, err := range open(vfs.ErrNoSpace) {
 		if err == nil {
-			t.Errorf("command %d was answered well", i)
+			t.Errorf("command %d succeeded, want an error", i)
 		}
 	}
 	wantTold(t, s)
@@ -125,7 +125,7 @@ func TestChanges_InTheOrderOfCommits(t *testing.T) {
 				mu.Lock()
 				seen = append(seen, told(t, s, true)...)
 				if n := int64(len(seen)); n < cmd.Out.Etag {
-					t.Errorf("etag %d was answered when %d changes were told", cmd.Out.Etag, n)
+					t.Errorf("etag %d was acknowledged when only %d changes were published", cmd.Out.Etag, n)
 				}
 				mu.Unlock()
 			}

@@ -266,7 +266,7 @@ func TestCompact_AnySingleOperationMayFail(t *testing.T) {
 	}
 	t.Log(outcomes)
 	if outcomes["cleaned up"] == 0 {
-		t.Errorf("no failure was met: %v", outcomes)
+		t.Errorf("no injected failure had an effect: %v", outcomes)
 	}
 }
 

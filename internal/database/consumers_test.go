@@ -71,7 +71,7 @@ func TestFollow_HoldsBackTombstones(t *testing.T) {
 	c, err = db.Follow(t.Context(), "etl/a")
 	must(t, err)
 	if c.Position() != 3 {
-		t.Errorf("it goes on at %d, want 3", c.Position())
+		t.Errorf("got position %d, want 3", c.Position())
 	}
 	must(t, c.Take(t.Context(), 1<<40)) // beyond the last etag
 	wantConsumers(t, db, database.ConsumerState{Name: "etl/a", Position: 6, Status: "Running"})
@@ -82,7 +82,7 @@ func TestFollow_HoldsBackTombstones(t *testing.T) {
 	must(t, db.Unfollow(t.Context(), "etl/a"))
 	clean(1)
 	if err := c.Take(t.Context(), 8); fault.Of(err) != fault.NotFound {
-		t.Errorf("a consumer that was removed is answered %v", err)
+		t.Errorf("a removed consumer: got %v", err)
 	}
 	db.MustView(func(*storage.ReadTx) error { return nil })
 }
@@ -114,7 +114,7 @@ func TestFollow_Refuses(t *testing.T) {
 	c, err := db.Follow(t.Context(), "a")
 	must(t, err)
 	if _, err := db.Follow(t.Context(), "a"); fault.Of(err) != fault.Conflict {
-		t.Errorf("a second one of that name is answered %v", err)
+		t.Errorf("a second consumer with the same name: got %v", err)
 	}
 	c.Close()
 	c.Close()
@@ -122,7 +122,7 @@ func TestFollow_Refuses(t *testing.T) {
 	must(t, err)
 	for _, name := range []string{"", strings.Repeat("x", bundle.ConsumerNameBytesMax+1)} {
 		if _, err := db.Follow(t.Context(), name); fault.Of(err) != fault.Invalid {
-			t.Errorf("a name of %d bytes is answered %v", len(name), err)
+			t.Errorf("a name of %d bytes: got %v", len(name), err)
 		}
 	}
 	if list, err := db.Consumers(); len(list) != 1 || err != nil {
@@ -222,17 +222,17 @@ func TestAwait_WakesWithTheCommit(t *testing.T) {
 		t.Errorf("got %d, %v, want 1 at once", last, err)
 	}
 	if db.IsAwaited() {
-		t.Error("nobody waited, and yet there is a channel")
+		t.Error("a channel exists without a waiter")
 	}
 	written := db.NextCommit()
 	db.MustPut("users/2", `{}`)
 	select {
 	case <-written:
 	default:
-		t.Error("the write was answered before it was told")
+		t.Error("Do returned before the waiters were woken")
 	}
 	if db.IsAwaited() {
-		t.Error("the next commit has somebody to wake already")
+		t.Error("the channel was not cleared by the commit")
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -290,7 +290,7 @@ func TestFollow_ManyAtOnce(t *testing.T) {
 				}
 			}
 			if len(there) > 0 {
-				t.Errorf("%s has not heard that %v were deleted", fmt.Sprint("consumer ", i), there)
+				t.Errorf("%s missed the deletes of %v", fmt.Sprint("consumer ", i), there)
 			}
 		})
 	}

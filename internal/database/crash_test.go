@@ -150,7 +150,7 @@ func (s *step) check(t *testing.T, err error) {
 	t.Helper()
 	if s.refused {
 		if _, ok := errors.AsType[*docstore.ConflictError](err); !ok {
-			t.Fatalf("a command with a wrong expectation was answered %v", err)
+			t.Fatalf("a command with a stale precondition: got %v, want a conflict", err)
 		}
 		return
 	}
@@ -276,7 +276,7 @@ func (h *history) recover(t *testing.T, name string, left *memfs.FS, op int, see
 	found := read(t, db)
 	at := slices.IndexFunc(allowed, found.equal)
 	if at < 0 {
-		t.Fatalf("%s: %d states are allowed; found a state that never was, or lost an answered command (-found +answered):\n%s",
+		t.Fatalf("%s: %d states are allowed; found an impossible state, or lost an acknowledged command (-found +acknowledged):\n%s",
 			name, len(allowed), clip(cmp.Diff(found, allowed[0], cmp.AllowUnexported(model{}, entry{}))))
 	}
 	wantSound(t, name, db, found)

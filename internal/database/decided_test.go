@@ -85,7 +85,7 @@ func TestDecided_ActsOnceAndIsTheSameOnAllNodes(t *testing.T) {
 	do(&database.Batch{Commands: []database.Command{newDecided(t, 8, `a={"n":6}`), newDecided(t, 9, `b/=`, `c=`)}})
 	want("a [FromClusterTransaction] [A:4-db, RAFT:8-c] {\"n\":6}\n")
 	if last, err := db.LastDecision(decisionID); last != 9 || err != nil {
-		t.Errorf("LastDecision() = %d, %v, want 9", last, err)
+		t.Errorf("LastClusterTx() = %d, %v, want 9", last, err)
 	}
 
 	// The last index from another cluster must not suppress the transactions of this one.

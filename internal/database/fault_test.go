@@ -41,7 +41,7 @@ func TestDo_FailedJournalEndsWritesAlone(t *testing.T) {
 	wantFailed(t, "a later put", db.Do(t.Context(), put("c", `{}`)))
 	wantFailed(t, "Failed", db.Failed())
 	if got := text(t, db, "a"); got != `{"v":1}` || text(t, db, "b") != "" {
-		t.Errorf("reads find %q, want what was answered", got)
+		t.Errorf("got %q, want the acknowledged state", got)
 	}
 	if s, err := db.Stats(); err != nil || s.Documents.LastEtag != 1 || s.WritesQueued != 0 {
 		t.Errorf("stats %+v, %v", s.Documents, err)
@@ -51,7 +51,7 @@ func TestDo_FailedJournalEndsWritesAlone(t *testing.T) {
 	again, err := database.Open(smallOptions(disk))
 	must(t, err)
 	if got := text(t, again, "a"); got != `{"v":1}` {
-		t.Errorf("opened anew: %q", got)
+		t.Errorf("after reopening: %q", got)
 	}
 	must(t, again.Do(t.Context(), put("c", `{}`)))
 	must(t, again.Close())
@@ -96,7 +96,7 @@ func TestDo_FullDiskIsAPassingTrouble(t *testing.T) {
 	}
 	s, err := db.Stats()
 	if err != nil || s.Documents.Documents != int64(stored) || s.Documents.LastEtag != int64(stored) {
-		t.Errorf("%d documents were answered, there are %+v, %v", stored, s.Documents, err)
+		t.Errorf("%d documents were acknowledged, there are %+v, %v", stored, s.Documents, err)
 	}
 	must(t, db.Close())
 }

@@ -56,7 +56,7 @@ func TestIndexes_FreshnessMissesNoAnsweredWrite(t *testing.T) {
 			must(t, x.Wait(t.Context()))
 			for w, v := range valuesIn(t, x, writers) {
 				if v < before[w] && v != 0 { // 0 means that the document is currently deleted
-					t.Fatalf("after a wait, writer %d has %d, and %d was answered before", w, v, before[w])
+					t.Fatalf("after a wait, writer %d has %d, and %d was acknowledged before", w, v, before[w])
 				}
 			}
 		}
@@ -68,9 +68,9 @@ func TestIndexes_FreshnessMissesNoAnsweredWrite(t *testing.T) {
 	running.Wait()
 	must(t, x.Wait(t.Context()))
 	if !wantSameIfFresh(t, db, x) {
-		t.Error("stale although nobody writes")
+		t.Error("stale although all writers have stopped")
 	}
-	t.Logf("fresh in %d of %d looks", fresh, rounds)
+	t.Logf("up to date in %d of %d checks", fresh, rounds)
 }
 
 // A caller that waits after its write always finds that write in the index.

@@ -49,7 +49,7 @@ func TestIndexes_GoOnAfterAFullDisk(t *testing.T) {
 			full()
 			x, _ := provide(t, db, need)
 			if _, err := x.Read(); !vfs.Passes(err) || strings.Contains(err.Error(), "reset") {
-				t.Errorf("an index that could not be made: %v, want that it is tried again", err)
+				t.Errorf("an index that could not be created: %v, want a transient error", err)
 			}
 			time.Sleep(time.Minute) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
 			disk.Fail(nil)
@@ -64,7 +64,7 @@ func TestIndexes_GoOnAfterAFullDisk(t *testing.T) {
 			}
 			x, _ = db.Indexes().Find(need)
 			if _, stale := find(t, db, x, "name", `"ada"`); !stale {
-				t.Error("the index never met the full disk")
+				t.Error("the index never hit the full disk")
 			}
 			disk.Fail(nil)
 			wantFound("written later")

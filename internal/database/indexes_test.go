@@ -139,7 +139,7 @@ func TestIndexes_WaitEndsWithContextAndRemoval(t *testing.T) {
 	}
 	must(t, db.Indexes().Follow(nil, nil))
 	if _, ok := errors.AsType[*index.RemovedError](x.Wait(t.Context())); !ok {
-		t.Error("a wait goes on after the index was removed")
+		t.Error("Wait did not fail after the index was removed")
 	}
 }
 
@@ -174,7 +174,7 @@ func TestIndexes_IdleAndObsolete(t *testing.T) {
 	want(index.StateNormal)
 	minutes.Add(100 * 60)
 	if names, _ := db.Indexes().Obsolete(); len(names) > 0 {
-		t.Errorf("obsolete although nobody was asked: %v", names)
+		t.Errorf("obsolete although no index was queried: %v", names)
 	}
 	want(index.StateIdle, "Auto/Users/Byname")
 }
@@ -208,7 +208,7 @@ func TestIndexes_DamagedOneFailsAlone(t *testing.T) {
 		t.Errorf("wait for a damaged index: %v", err)
 	}
 	if s, err := x.Stats(); err != nil || s.State != index.StateError || !s.Stale {
-		t.Errorf("figures of a damaged index: %+v, %v", s, err)
+		t.Errorf("statistics of a damaged index: %+v, %v", s, err)
 	}
 	other, err := db.Indexes().Index(others.Name)
 	must(t, err)

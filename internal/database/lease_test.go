@@ -127,7 +127,7 @@ func TestClose_EndsLeases(t *testing.T) {
 		t.Errorf("read %s", got)
 	}
 	if _, err := db.BeginLease(time.Second); err == nil {
-		t.Error("a closed database leases")
+		t.Error("a closed database granted a lease")
 	}
 	if got := leased(t, open(t, disk), l.Token, "a"); got != "over" {
 		t.Errorf("read %s in the next one", got)

@@ -178,7 +178,7 @@ func (m *model) nextPut(after *model, random *rand.Rand) step {
 	want := after.documents[strings.ToLower(stored)]
 	return step{cmd: cmd, after: after, outcome: func() error {
 		if o := cmd.Out; o.ID != want.id || o.ChangeVector != want.vector || o.Etag != want.etag || o.Collection != want.collection {
-			return fmt.Errorf("put answered %+v, want %+v", o, want)
+			return fmt.Errorf("put returned %+v, want %+v", o, want)
 		}
 		return nil
 	}}
@@ -191,7 +191,7 @@ func (m *model) nextDelete(after *model, random *rand.Rand) step {
 	_, existed := m.documents[strings.ToLower(id)]
 	return step{cmd: cmd, after: after, outcome: func() error {
 		if cmd.Out.Existed != existed || existed && cmd.Out.ChangeVector != vector(after.etag) {
-			return fmt.Errorf("delete of %s answered %+v, want %v", id, cmd.Out, existed)
+			return fmt.Errorf("delete of %s returned %+v, want %v", id, cmd.Out, existed)
 		}
 		return nil
 	}}
@@ -203,7 +203,7 @@ func (m *model) nextDeletePrefix(after *model, random *rand.Rand) step {
 	cmd := &database.DeletePrefix{Prefix: prefix}
 	return step{cmd: cmd, after: after, outcome: func() error {
 		if cmd.Count != n {
-			return fmt.Errorf("delete by prefix %s answered %d, want %d", prefix, cmd.Count, n)
+			return fmt.Errorf("delete by prefix %s returned %d, want %d", prefix, cmd.Count, n)
 		}
 		return nil
 	}}

@@ -104,7 +104,7 @@ func TestPatch_SlowOnesDoNotHoldUpTheWriter(t *testing.T) {
 	}
 	batch := &database.Batch{Commands: []database.Command{put("new", `{"v":0}`), patchOf("new", slowScript)}}
 	if err := db.Do(t.Context(), batch); !errors.As(err, &limit) || limit.Limit != script.Time {
-		t.Errorf("behind a put: %v, want a LimitError of time", err)
+		t.Errorf("after a put: %v, want a LimitError of time", err)
 	}
 	// Here only the writer finds out that the document will not exist.
 	var slow *database.SlowPatchError
@@ -112,7 +112,7 @@ func TestPatch_SlowOnesDoNotHoldUpTheWriter(t *testing.T) {
 	patched.In.IfMissing.Script = slowScript
 	batch = &database.Batch{Commands: []database.Command{put("new", `{"v":0}`), &database.DeletePrefix{Prefix: "a"}, patched}}
 	if err := db.Do(t.Context(), batch); !errors.As(err, &slow) || !strings.Contains(err.Error(), "50ms in total") {
-		t.Errorf("behind a delete: %v, want a SlowPatchError", err)
+		t.Errorf("after a delete: %v, want a SlowPatchError", err)
 	}
 	if got := text(t, db, "new"); got != "" {
 		t.Errorf("a refused batch left %s", got)
@@ -131,7 +131,7 @@ func TestPatch_IsRefusedForWhatIsSoInItsTurn(t *testing.T) {
 	deleted.In.IfMissing.Script = `this.v = 2`
 	must(t, db.Do(t.Context(), &database.Batch{Commands: []database.Command{&database.DeletePrefix{Prefix: "a"}, deleted}}))
 	if got := text(t, db, "a"); got != `{"v":2}` {
-		t.Errorf("behind its deletion: %s", got)
+		t.Errorf("after its deletion: %s", got)
 	}
 
 	late := put("b", `{}`)
@@ -139,7 +139,7 @@ func TestPatch_IsRefusedForWhatIsSoInItsTurn(t *testing.T) {
 	all := &database.Batch{Failed: -1, Commands: []database.Command{put("c", `{}`), late, patchOf("a", `throw new Error('never')`)}}
 	var conflict *docstore.ConflictError
 	if err := db.Do(t.Context(), all); !errors.As(err, &conflict) || all.Failed != 1 {
-		t.Errorf("behind a refused put: %v, of command %d", err, all.Failed)
+		t.Errorf("after a refused put: %v, of command %d", err, all.Failed)
 	}
 	all = &database.Batch{Failed: -1, Commands: []database.Command{put("c", `{}`), patchOf("a", `throw new Error('always')`)}}
 	var thrown *script.ScriptError

@@ -112,7 +112,7 @@ func TestSeries_SurvivePowerCut(t *testing.T) {
 		must(t, err)
 		last, _ := slices.BinarySearch(answered, op+1)
 		if got := seriesOf(t, name, db); got != states[last-1] && (last == len(states) || got != states[last]) {
-			t.Fatalf("%s: found a state that never was:\n%s\nanswered:\n%s", name, got, states[last-1])
+			t.Fatalf("%s: found an impossible state:\n%s\nacknowledged:\n%s", name, got, states[last-1])
 		}
 		must(t, db.Close())
 	}

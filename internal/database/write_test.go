@@ -306,7 +306,7 @@ func TestDo_WithdrawsAWaitingCommandWhenItsContextEnds(t *testing.T) {
 		t.Errorf("a withdrawn command was run: %s", got)
 	}
 	if err := db.Do(t.Context(), put("b", `{}`)); err != nil {
-		t.Errorf("the queue does not go on: %v", err)
+		t.Errorf("the queue is stuck: %v", err)
 	}
 }
 

@@ -27,7 +27,7 @@ func (d *database) damage(t *testing.T, tree string) {
 			keys = append(keys, bytes.Clone(c.Key()))
 		}
 		if len(keys) == 0 {
-			t.Fatalf("nothing in %s to damage", tree)
+			t.Fatalf("tree %s is empty: nothing to corrupt", tree)
 		}
 		for _, key := range keys {
 			if err := w.Put(key, bytes.Repeat([]byte{0xEE}, 8)); err != nil {

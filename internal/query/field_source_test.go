@@ -66,6 +66,6 @@ func TestSelect_TakesFieldsFromWhereTheRequestWants(t *testing.T) {
 	f("FromDocumentOrThrow", "Freight", `{"Freight":11.5}`)
 	f("FromDocumentOrThrow", "Freight, Computed", "")
 	if new(query.FieldSource).UnmarshalText([]byte("FromNowhere")) == nil {
-		t.Error("an unknown source is taken")
+		t.Error("an unknown field source was accepted")
 	}
 }

@@ -134,7 +134,7 @@ func TestIncludes_Etag(t *testing.T) {
 	} {
 		_, before := d.run(t, text, "", wholePage)
 		if change(); before == etagOf(t, d, text) {
-			t.Errorf("%s: the same etag for another answer", text)
+			t.Errorf("%s: the result changed but the etag did not", text)
 		}
 	}
 }

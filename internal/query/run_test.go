@@ -150,7 +150,7 @@ func (d *database) run(t rapid.TB, text, params string, page query.Page) (answer
 		}
 	}
 	if diff := gocmp.Diff(first, second); diff != "" {
-		t.Errorf("%s: another answer the second time:\n%s", text, diff)
+		t.Errorf("%s: the second run gave a different result:\n%s", text, diff)
 	}
 	return first, etag
 }
@@ -385,7 +385,7 @@ func TestRun_EtagFollowsTheAnswer(t *testing.T) {
 					answers[i] = map[int64]string{}
 				}
 				if before, ok := answers[i][etag]; ok && before != state {
-					rt.Fatalf("%s: etag %d for two answers:\n%s\n%s", q.text(), etag, before, state)
+					rt.Fatalf("%s: etag %d for two different results:\n%s\n%s", q.text(), etag, before, state)
 				}
 				answers[i][etag] = state
 			}

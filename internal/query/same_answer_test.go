@@ -28,7 +28,7 @@ func TestSameAnswer_ByIndexAndByLook(t *testing.T) {
 	tiertest.Medium(t)
 	tiertest.SkipUnderRace(t)
 	asked := 0
-	defer func() { t.Logf("%d questions", asked) }()
+	defer func() { t.Logf("%d queries", asked) }()
 	rapid.Check(t, func(t *rapid.T) {
 		l := newLibrary(t)
 		defer l.close(t)

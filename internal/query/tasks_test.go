@@ -22,7 +22,7 @@ func TestTasks(t *testing.T) {
 		title, rest, _ := strings.Cut(task, "\n")
 		query, want, ok := strings.Cut(rest, "\n----\n")
 		if !ok {
-			t.Fatalf("%s: no line between query and rows", title)
+			t.Fatalf("%s: no separator between the query and its rows", title)
 		}
 		n++
 		t.Run(title, func(t *testing.T) { d.wantRows(t, query, `{"day":"2024-06-01"}`, strings.TrimSpace(want)) })

@@ -99,7 +99,7 @@ func textOf(s string) jsondoc.Value { return literal(string(jsondoc.AppendString
 func literal(text string) jsondoc.Value {
 	doc, err := jsondoc.Parse([]byte(text))
 	if err != nil {
-		panic(fmt.Sprintf("BUG: %s is no JSON: %v", text, err))
+		panic(fmt.Sprintf("BUG: %s is not valid JSON: %v", text, err))
 	}
 	return doc.Root()
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-var update = flag.Bool("update", false, "write testdata/wrong.txt anew; read the difference as a reviewer")
+var update = flag.Bool("update", false, "rewrite testdata/wrong.txt; review the diff afterwards")
 
 // TestNewPlan_ErrorMessages compares the error messages for queries that parse but cannot be
 // planned with the golden file testdata/wrong.txt. Syntax errors are covered by testdata/errors.txt

@@ -45,7 +45,7 @@ func TestOpen_NeedsNoLeader(t *testing.T) {
 		}
 		time.Sleep(5 * time.Second) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
 		if n, _ := s.Cluster().State().Node("B"); n.URL != "http://b" {
-			t.Errorf("address %q was decided without a majority", n.URL)
+			t.Errorf("address %q was committed without a majority", n.URL)
 		}
 		if err := s.Close(); err != nil {
 			t.Error(err)

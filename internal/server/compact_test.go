@@ -240,7 +240,7 @@ func TestCompact_EncryptedDatabase(t *testing.T) {
 			t.Fatal(err)
 		}
 		if strings.Contains(strings.ToLower(string(content)), text) {
-			t.Errorf("%s has a text in clear", name)
+			t.Errorf("%s contains plaintext", name)
 		}
 	}
 }

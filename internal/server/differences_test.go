@@ -175,12 +175,12 @@ func TestSettings_ChangeByRollingRestart(t *testing.T) {
 					t.Errorf("after %d restarts node %s shows %q, want %q", i+1, n.host, got, want)
 				}
 				if _, err := n.Propose(t.Context(), "", state.PutClientConfiguration{Configuration: []byte(`{}`)}); err != nil {
-					t.Errorf("after %d restarts node %s decides nothing: %v", i+1, n.host, err)
+					t.Errorf("after %d restarts node %s cannot commit: %v", i+1, n.host, err)
 				}
 			}
 		}
 		if !all[0].noted(key + " is the same on all nodes again") {
-			t.Error("no event says that the difference has ended")
+			t.Error("no event reports that the mismatch has ended")
 		}
 	})
 }
@@ -228,7 +228,7 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 		c.restart()
 		<-time.After(3 * time.Second)
 		if u := b.Cluster().Upgrade(); u.State != cluster.UpgradeReady || !b.noted(u.Text) || !b.logged(u.Text) {
-			t.Errorf("with all nodes able, or no event or line in the log: %+v", u)
+			t.Errorf("upgrade is not ready, or its event or log line is missing: %+v", u)
 		}
 		c.stop() // the version that C last reported is not enough
 		wantRefused("Node C is unreachable")

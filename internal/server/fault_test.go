@@ -65,7 +65,7 @@ func TestOpen_ReportsDiskErrors(t *testing.T) {
 			t.Errorf("%v: err = %v, want one that wraps the disk's", kind, err)
 		}
 		if s != nil {
-			t.Errorf("%v: a server came with the error", kind)
+			t.Errorf("%v: Open returned a server along with the error", kind)
 		}
 		disk.Fail(nil)
 		open(t, options(disk)) // the failed Open has released its locks
@@ -112,6 +112,6 @@ func TestOpen_FailsOnADamagedLog(t *testing.T) {
 	}
 	_, err := server.Open(options(disk))
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("err = %v: a server whose log is gone must not begin a new one", err)
+		t.Errorf("err = %v: a server whose log is gone must not start a new one", err)
 	}
 }

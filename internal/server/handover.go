@@ -44,7 +44,7 @@ func (u *localReplica) handOver(ctx context.Context, s *Server) error {
 		// The failure is permanent, and may be the reason why the replica is being deleted.
 		if fault.Of(err) != fault.Unavailable {
 			u.unread = true
-			s.log.Warn("a replica is deleted without a look at what only it may have", "db", u.Record.Name, "err", err)
+			s.log.Warn("failed to open replica for handover, deleting it without handing over its writes", "db", u.Record.Name, "err", err)
 			return nil
 		}
 		return err
@@ -135,6 +135,6 @@ func (s *Server) putAside(name string) error {
 	if err != nil {
 		return fmt.Errorf("put database %s aside: %w", name, err)
 	}
-	s.log.Info("files of a deleted replica are put aside", "db", name, "dir", to)
+	s.log.Info("moved files of deleted replica aside", "db", name, "dir", to)
 	return nil
 }

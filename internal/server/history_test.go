@@ -79,7 +79,7 @@ func TestHistory_OfASubscriptionComesFromItsOwner(t *testing.T) {
 		passSeconds(5)
 		list, owner, err := a.Subscriptions().DeliveryHistory(t.Context(), "db", taskconfig.Ref{Name: "orders"})
 		if err != nil || owner != "C" || len(list) == 0 || list[len(list)-1].Value.Lag.Items != 3 || !list[len(list)-1].Value.LagKnown {
-			t.Errorf("node A tells %+v of node %q: %v", list, owner, err)
+			t.Errorf("node A reports %+v for owner %q: %v", list, owner, err)
 		}
 	})
 }

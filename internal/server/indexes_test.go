@@ -99,7 +99,7 @@ func TestIndexes_OfEncryptedDatabase(t *testing.T) {
 	wantNowhere(t, disk, []byte(marker), []byte(marker[:12]))
 	for _, name := range disk.Files() {
 		if strings.Contains(name, "sobriquet") {
-			t.Errorf("the name of %s tells a field", name)
+			t.Errorf("the file name %s reveals a field", name)
 		}
 	}
 	s = open(t, options(disk))

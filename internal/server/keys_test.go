@@ -132,7 +132,7 @@ func TestEncrypted_NeedsTLSOrThatSomebodyAcceptsTheRisk(t *testing.T) {
 	wantError[*server.EncryptionRefusedError](t, err, fault.Invalid)
 	for _, word := range []string{"TLS", "Security.UnsecuredEncryption.Allowed=true", `"Secret"`} {
 		if !strings.Contains(err.Error(), word) {
-			t.Errorf("%v: does not speak of %s", err, word)
+			t.Errorf("%v: does not mention %s", err, word)
 		}
 	}
 	if got := status(s); got != "" {
@@ -295,7 +295,7 @@ func TestLockKeyring_WantsADataDirectoryOfItsOwn(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	if len(disk.Files()) > 0 {
-		t.Errorf("made %q", disk.Files())
+		t.Errorf("created %q", disk.Files())
 	}
 	open(t, o)
 	_, _, err := server.LockKeyring(o.Config, disk, nil, o.Now)
@@ -361,7 +361,7 @@ func TestEncrypted_MemoryIsGivenBack(t *testing.T) {
 	write(t, db, "a")
 	wantDocument(t, db, "a")
 	if got := s.MemoryOfSecrets(); got.Bytes == 0 {
-		t.Errorf("%+v: pages in clear were elsewhere", got)
+		t.Errorf("%+v: decrypted pages are not in the page memory", got)
 	}
 	_, err := s.SetDisabled(t.Context(), "", state.SetDisabled{Names: []string{"Secret"}, Disabled: true})
 	if err != nil {
@@ -438,7 +438,7 @@ func TestEncrypted_ClusterHoldsNothingInClear(t *testing.T) {
 	_, err = s.ClusterTx().DatabaseAt(t.Context(), "db", decided.Index)
 	wantError[*replica.LoadError](t, err, fault.Unavailable)
 	if _, err := s.ProposeValues(t.Context(), "", values.PutCompareExchange{Name: "db", Key: marker, Value: json.RawMessage(`{}`)}); err == nil {
-		t.Error("a value of a database without its key was taken")
+		t.Error("a value of a database without its key was accepted")
 	}
 	mustClose(t, s)
 	if err := vfs.WriteFileDurable(disk, "elsewhere", master); err != nil {

@@ -71,7 +71,7 @@ func TestServer_SaysWhenMemoryIsLow(t *testing.T) {
 		passSeconds(1)
 		want(memory.Low, 1)
 		if got := s.Monitor().MemoryStatus(); got.GivenBack != given+1 || got.AvailableBytes != 30<<20 {
-			t.Errorf("status %+v, want memory given back once more than %d times", got, given)
+			t.Errorf("status %+v, want one more release of memory than %d", got, given)
 		}
 		g.set(10)
 		passSeconds(1)
@@ -83,7 +83,7 @@ func TestServer_SaysWhenMemoryIsLow(t *testing.T) {
 		want(memory.Normal, 3)
 		for _, line := range []string{"memory is low", `severity="extremely low"`, "no longer low"} {
 			if !strings.Contains(text.String(), line) {
-				t.Errorf("the log does not say %q:\n%s", line, text)
+				t.Errorf("the log does not contain %q:\n%s", line, text)
 			}
 		}
 	})
@@ -96,14 +96,14 @@ func TestServer_RemembersHowItStood(t *testing.T) {
 		passSeconds(12)
 		list := s.Monitor().ProcessSamples()
 		if len(list) != 3 {
-			t.Fatalf("%d moments in 12 seconds, want 3", len(list))
+			t.Fatalf("%d samples in 12 seconds, want 3", len(list))
 		}
 		for i, m := range list {
 			if m.Goroutines < 2 || m.HeapBytes < 1<<16 || m.AvailableBytes != 400<<20 {
-				t.Errorf("moment %d: %+v", i, m)
+				t.Errorf("sample %d: %+v", i, m)
 			}
 			if i > 0 && m.At.Sub(list[i-1].At) < 5*time.Second {
-				t.Errorf("moment %d comes at %v, after %v", i, m.At, list[i-1].At)
+				t.Errorf("sample %d was taken at %v, after %v", i, m.At, list[i-1].At)
 			}
 		}
 	})
@@ -120,11 +120,11 @@ func TestServer_GivesMemoryBackOnceAfterAPeak(t *testing.T) {
 			passSeconds(1)
 		}
 		if got := s.Monitor().MemoryStatus().GivenBack; got != before {
-			t.Errorf("given back %d times during the load", got-before)
+			t.Errorf("memory released %d times during the load", got-before)
 		}
 		passSeconds(30)
 		if got := s.Monitor().MemoryStatus().GivenBack; got != before+1 {
-			t.Errorf("given back %d times after the load, want once", got-before)
+			t.Errorf("memory released %d times after the load, want once", got-before)
 		}
 	})
 }

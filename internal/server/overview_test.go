@@ -34,12 +34,12 @@ func TestClusterOverview_FullDisk(t *testing.T) {
 					return
 				}
 				if time.Now().After(deadline) {
-					t.Fatalf("after a minute it is not so that %s: %+v", what, now.Nodes)
+					t.Fatalf("timed out waiting until %s: %+v", what, now.Nodes)
 				}
 			}
 		}
 		isFull := func(p peers.Problem) bool { return p.Kind == peers.DiskFull && p.Database == "Shop" }
-		wait("all is well", func(n monitor.NodeOverview) bool { return len(n.Record.Databases) == 1 && len(n.Record.Problems) == 0 })
+		wait("the node has no problems", func(n monitor.NodeOverview) bool { return len(n.Record.Databases) == 1 && len(n.Record.Problems) == 0 })
 
 		put := func() error {
 			text := make([]byte, 1<<20)
@@ -63,6 +63,6 @@ func TestClusterOverview_FullDisk(t *testing.T) {
 		if err := put(); err != nil {
 			t.Fatal(err)
 		}
-		wait("it is full no more", func(n monitor.NodeOverview) bool { return len(n.Record.Problems) == 0 })
+		wait("the disk is no longer full", func(n monitor.NodeOverview) bool { return len(n.Record.Problems) == 0 })
 	})
 }

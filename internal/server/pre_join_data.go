@@ -43,7 +43,7 @@ func (s *Server) putFormerAside(ctx context.Context) bool {
 		}
 		if !said {
 			said = true
-			s.log.Error("databases wait until the files from before this node joined are put aside", "err", err)
+			s.log.Error("failed to move aside database files from before the join, databases stay closed", "err", err)
 		}
 		select {
 		case <-retry.C:
@@ -77,6 +77,6 @@ func (s *Server) moveFormer() error {
 			return fmt.Errorf("put databases aside: %w", err)
 		}
 	}
-	s.log.Warn("files of databases from before this node joined are put aside", "dir", to)
+	s.log.Warn("moved aside database files from before the join", "dir", to)
 	return nil
 }

@@ -72,7 +72,7 @@ func (s *Server) followCatchUps(ctx context.Context) {
 				s.units.Go(func() {
 					defer u.checking.Store(false)
 					if err := u.checkCurrent(ctx, s); err != nil && ctx.Err() == nil {
-						s.log.Debug("a replica is not up to date yet", "db", u.Record.Name, "err", err)
+						s.log.Debug("replica has not caught up yet", "db", u.Record.Name, "err", err)
 					}
 				})
 			}
@@ -220,7 +220,7 @@ func (u *localReplica) filled(s *Server, from replication.Member) {
 		defer cancel()
 		_, err := s.cluster.Propose(ctx, cluster.Proposal{Command: state.PromoteReplica{Name: record.Name, Tag: tag}})
 		if _, missing := errors.AsType[*state.NodeMissingError](err); err != nil && !missing && ctx.Err() == nil {
-			s.log.Warn("a replica is complete, and cannot become a member yet", "db", record.Name, "err", err)
+			s.log.Warn("failed to promote replica that has caught up", "db", record.Name, "err", err)
 		}
 	})
 }

@@ -37,11 +37,11 @@ func (s *Server) sendContent(ctx context.Context, conn *transport.Conn) {
 	if err != nil {
 		// Close the connection without a refusal, which the peer would take to mean that the
 		// attachment is gone.
-		s.log.Debug("an attachment is not sent to another node yet", "db", wanted.Database, "err", err)
+		s.log.Debug("cannot send attachment to another node yet", "db", wanted.Database, "err", err)
 		return
 	}
 	if err := from.links.SendContent(conn, from.db, wanted); err != nil && ctx.Err() == nil {
-		s.log.Debug("an attachment did not reach another node", "db", wanted.Database, "err", err)
+		s.log.Debug("failed to send attachment to another node", "db", wanted.Database, "err", err)
 	}
 }
 

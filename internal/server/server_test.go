@@ -132,7 +132,7 @@ func TestServer_CreatedDatabaseCanBeUsedAtOnce(t *testing.T) {
 			t.Errorf("database %s has the id %s, its record %s; failed %v", name, db.ID(), record.ID, db.Failed())
 		}
 		if other := mustFind(t, s, strings.ToUpper(name)); other != db {
-			t.Error("another case is another database")
+			t.Error("the name in upper case finds a different database")
 		}
 	}
 	_, err := s.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "SHOP1"})
@@ -201,10 +201,10 @@ func TestServer_DisabledDatabaseAnswersNobody(t *testing.T) {
 	set(false)
 	next := mustFind(t, s, "a")
 	if next == db || next.ID() != db.ID() {
-		t.Error("an enabled database is opened anew, and is the same")
+		t.Error("want the enabled database to be reopened with the same ID")
 	}
 	if _, err := db.Stats(); err == nil {
-		t.Error("the one from before is still open")
+		t.Error("the previous instance is still open")
 	}
 	for range 10 {
 		set(true)
@@ -275,7 +275,7 @@ func TestServer_FinishesDeletionsAfterPowerCuts(t *testing.T) {
 	}
 	counting := memfs.New()
 	if created, deleted := work(counting); !created || !deleted {
-		t.Fatal("the run without a cut did not end well")
+		t.Fatal("the run without a power cut failed")
 	}
 	step := 2
 	if testing.Short() {
@@ -354,7 +354,7 @@ func TestServer_FaultyDatabaseLeavesOthersAlone(t *testing.T) {
 	_, err := s.Database(t.Context(), "bad")
 	e, ok := errors.AsType[*replica.LoadError](err)
 	if !ok || e.Name != "bad" || e.Cause == nil {
-		t.Errorf("err = %v, want *DatabaseLoadError", err)
+		t.Errorf("err = %v, want *replica.LoadError", err)
 	}
 	if got, want := status(s), "bad! good+"; got != want {
 		t.Errorf("status = %q, want %q", got, want)
@@ -481,7 +481,7 @@ func TestDirName(t *testing.T) {
 		t.Errorf("long names: %q, %q", long1, long2)
 	}
 	if strings.ContainsAny(long1, "/\\.") {
-		t.Errorf("long name %q leads elsewhere", long1)
+		t.Errorf("long name %q contains a separator or a dot", long1)
 	}
 }
 
@@ -564,7 +564,7 @@ func TestDatabase_NamesTheWayOutOfADamagedJournal(t *testing.T) {
 	s = open(t, options(fs))
 	_, err := s.Database(t.Context(), "bad")
 	if _, ok := errors.AsType[*replica.LoadError](err); !ok || !strings.Contains(err.Error(), setting) {
-		t.Errorf("%v: want a *DatabaseLoadError that names %s", err, setting)
+		t.Errorf("%v: want a *replica.LoadError that names %s", err, setting)
 	}
 	mustClose(t, s)
 	mustFind(t, open(t, options(fs, "--"+setting+"=true")), "bad")

@@ -104,14 +104,14 @@ func TestSubscriptions_AreManagedFromAnyNode(t *testing.T) {
 		}
 		got := statusOf(t, b.Server, "S0")
 		if len(got.Served.Workers) != 1 || got.Status.Progress.Processed != 2 || got.Status.Lag.Items != 1 || got.Status.ShownPosition() == "" || got.Status.Progress.ConnectedAt.IsZero() {
-			t.Errorf("node B tells %+v with the lag %+v", got, got.Status.Lag)
+			t.Errorf("node B reports %+v with the lag %+v", got, got.Status.Lag)
 		}
 		if err := b.Subscriptions().DropWorkers(t.Context(), "db", taskconfig.Ref{Name: "s0"}, "w"); err != nil {
 			t.Fatal(err)
 		}
 		<-w.Done()
 		if closed, ok := errors.AsType[*subscription.ClosedError](w.Err()); !ok || closed.CanReconnect {
-			t.Errorf("the dropped worker is told %v", w.Err())
+			t.Errorf("the dropped worker got %v", w.Err())
 		}
 
 		<-time.After(3 * time.Second)
@@ -129,7 +129,7 @@ func TestSubscriptions_AreManagedFromAnyNode(t *testing.T) {
 func TestSubscriptions_ThatMoveTogetherAreOneEvent(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
-		t.Skip("takes a cluster of its own")
+		t.Skip("starts its own cluster")
 	}
 	synctest.Test(t, func(t *testing.T) {
 		all := threeConfigured(t)

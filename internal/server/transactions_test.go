@@ -166,7 +166,7 @@ func TestTransactions_AreSerializable(t *testing.T) {
 	model := map[string]string{}
 	for _, c := range history {
 		if c.index <= c.after {
-			t.Errorf("transaction %d began after the answer to %d", c.index, c.after)
+			t.Errorf("transaction %d began after %d was acknowledged", c.index, c.after)
 		}
 		for id, text := range c.read {
 			if model[id] != text {
@@ -181,7 +181,7 @@ func TestTransactions_AreSerializable(t *testing.T) {
 	}
 	t.Logf("%d transactions, %d conflicts", len(history), conflicts)
 	if len(history) < rounds || conflicts == 0 {
-		t.Error("that proves little")
+		t.Error("too few transactions or conflicts for a meaningful test")
 	}
 	s.ClusterTx().ApplyPending(t.Context())
 	if first, err := s.Cluster().DatabasesWithTransactions(); err != nil || len(first) > 0 {
@@ -293,9 +293,9 @@ func transactionsSurvivePowerCuts(t *testing.T, stride int, record string, setti
 			mustClose(t, s)
 		}
 	}
-	t.Logf("%d crash images, in %d of them a transaction was there that had no answer yet", images, between)
+	t.Logf("%d crash images, %d of them with an unacknowledged transaction", images, between)
 	if between == 0 {
-		t.Error("no cut between a decision and its answer")
+		t.Error("no power cut fell between a commit and its acknowledgment")
 	}
 }
 
@@ -313,7 +313,7 @@ func repeatLast(t *testing.T, s *server.Server, name string, acked int) {
 		_, err = w.save(t.Context(), fmt.Sprint("r", (acked+1)/2), func(string) string { return `{"again":true}` })
 	}
 	if after := fmt.Sprint(bodies(t, db)); err != nil || before != after {
-		t.Errorf("%s: repeating the last request made %s of %s: %v", name, after, before, err)
+		t.Errorf("%s: after repeating the last request: got %s, want %s: %v", name, after, before, err)
 	}
 }
 
@@ -453,10 +453,10 @@ func TestTransactions_BesideOrdinaryWrites(t *testing.T) {
 		got := bodies(t, db)
 		if _, refused := errors.AsType[*clustertx.StaleDocumentError](err); refused {
 			if got["a"] != ordinary || got["b"] != before {
-				t.Fatalf("round %d: refused, and there is %v", i, got)
+				t.Fatalf("round %d: refused, but documents are %v", i, got)
 			}
 		} else if err != nil || got["b"] != decided || got["a"] != decided && got["a"] != ordinary {
-			t.Fatalf("round %d: %v, and there is %v", i, err, got)
+			t.Fatalf("round %d: error %v, documents %v", i, err, got)
 		}
 	}
 }

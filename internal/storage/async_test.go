@@ -76,7 +76,7 @@ func TestCommitAsync_OnlyTheNextTransactionRunsAhead(t *testing.T) {
 		t.Errorf("readers see %q and, before, %q, want 2 and 0", got, before)
 	}
 	if s := env.Stats(); s.CommitsAhead != 1 {
-		t.Errorf("%d commits ahead of another, want 1", s.CommitsAhead)
+		t.Errorf("%d pipelined commits, want 1", s.CommitsAhead)
 	}
 }
 
@@ -104,12 +104,12 @@ func TestCommitAsync_IsWrittenByWhoeverNeedsIt(t *testing.T) {
 			p := putAsync(t, env, "a", "1")
 			must(t, need(env))
 			if !p.Done() {
-				t.Error("the commit before is not durable")
+				t.Error("the pending commit is not durable")
 			}
 			must(t, p.Wait())
 			must(t, env.Close())
 			if got := getNow(t, storagetest.Open(t, disk), "a"); got != "1" {
-				t.Errorf("opened anew it is %q, want 1", got)
+				t.Errorf("after reopening the value is %q, want 1", got)
 			}
 		})
 	}
@@ -183,7 +183,7 @@ func failNext(t *testing.T, change func(*storage.WriteTx) error, cause error, ea
 	disk.Fail(nil)
 	if errors.Is(cause, errDisk) {
 		if _, ok := errors.AsType[*storage.FailedError](put(env, "c", "1")); !ok {
-			t.Error("writing goes on after a failed journal")
+			t.Error("a write was accepted after a journal failure")
 		}
 		return
 	}
@@ -195,7 +195,7 @@ func failNext(t *testing.T, change func(*storage.WriteTx) error, cause error, ea
 	}
 	must(t, put(env, "c", "1"))
 	if a, c := getNow(t, env, "a"), getNow(t, env, "c"); c != "1" || a == "1" {
-		t.Errorf("when there is room again a is %q, c is %q", a, c)
+		t.Errorf("after space was freed a is %q, c is %q", a, c)
 	}
 }
 
@@ -219,7 +219,7 @@ func TestCommitAsync_IsRefusedWhenTheDiskFailedMeanwhile(t *testing.T) {
 	}
 	_ = env.Close() // reports the failure
 	if got := getNow(t, storagetest.Open(t, inner), "a"); got != "0" {
-		t.Errorf("opened anew it is %q, which was refused", got)
+		t.Errorf("after reopening the value is %q, which was refused", got)
 	}
 }
 
@@ -275,7 +275,7 @@ func TestCommitAsync_ConcurrentWritersLoseNothing(t *testing.T) {
 		return nil
 	}))
 	if s := env.Stats(); s.CommitsAhead < writers || s.Flushes < 3 {
-		t.Errorf("%d commits ahead of others, %d flushes: too few to prove anything", s.CommitsAhead, s.Flushes)
+		t.Errorf("%d pipelined commits, %d flushes: too few to prove anything", s.CommitsAhead, s.Flushes)
 	}
 }
 

@@ -157,5 +157,5 @@ func (e *Env) logUnlessFailed(what string, err error) {
 		return
 	}
 	e.background.putOffAt.Store(now)
-	e.opts.Logger.Warn("background write put off", "what", what, "dir", e.opts.Dir, "kind", fault.Of(err).String(), "err", err)
+	e.opts.Logger.Warn("background write failed and will be retried", "what", what, "dir", e.opts.Dir, "kind", fault.Of(err).String(), "err", err)
 }

@@ -96,7 +96,7 @@ func (b *backedUp) write(commits int) {
 func (b *backedUp) export() {
 	b.t.Helper()
 	if b.header != nil && !b.env.Continues(b.start) {
-		b.t.Fatalf("the environment does not know its export at %d", b.start.Tx)
+		b.t.Fatalf("the environment does not descend from its export at transaction %d", b.start.Tx)
 	}
 	x, err := b.env.Export()
 	must(b.t, err)

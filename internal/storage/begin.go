@@ -20,7 +20,7 @@ func (e *Env) beginWhenOpened() error {
 	if err == nil || e.Failed() != nil || !vfs.Passes(err) {
 		return err
 	}
-	e.opts.Logger.Warn("environment can be read, but not written yet", "dir", e.opts.Dir, "err", err)
+	e.opts.Logger.Warn("environment is readable, but not yet writable", "dir", e.opts.Dir, "err", err)
 	return nil
 }
 
@@ -41,7 +41,7 @@ func (e *Env) beWritable() error {
 	if err := e.begin(); err != nil {
 		return e.failUnlessPassing(err)
 	}
-	e.opts.Logger.Info("environment can be written again", "dir", e.opts.Dir)
+	e.opts.Logger.Info("environment is writable again", "dir", e.opts.Dir)
 	return nil
 }
 

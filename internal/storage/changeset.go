@@ -55,7 +55,7 @@ func (c *changeSet) describe() {
 		}
 		// checked here because Assert would allocate its arguments
 		if page.Number(b.data) != b.no || page.RunLen(b.data) != b.pages() {
-			invariant.Assert(false, "page %d of %d pages calls itself %d of %d",
+			invariant.Assert(false, "page %d (%d pages long) has a header for page %d (%d pages long)",
 				b.no, b.pages(), page.Number(b.data), page.RunLen(b.data))
 		}
 		from := len(c.payload)
@@ -66,7 +66,7 @@ func (c *changeSet) describe() {
 		c.payload = append(c.payload, early[b.early.at:b.early.at+b.early.bytes]...)
 		if invariant.Enabled {
 			now := b.appendChange(nil)
-			invariant.Assert(bytes.Equal(now, c.payload[from:]), "page %d was changed after it was described, without Copy", b.no)
+			invariant.Assert(bytes.Equal(now, c.payload[from:]), "page %d was modified without Copy after its change was encoded", b.no)
 		}
 	}
 	c.described = true

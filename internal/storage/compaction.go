@@ -268,7 +268,7 @@ func (c *Compaction) Swap() (CompactionResult, error) {
 // closeSource closes the original and returns the swap marker that identifies both environments.
 func (c *Compaction) marker() (m swapMarker, err error) {
 	if n := c.source.chain.readerCount(); n > 0 {
-		invariant.Assert(false, "%d transactions read the original while it is replaced", n)
+		invariant.Assert(false, "%d read transactions are still open on the source during the swap", n)
 	}
 	if err := c.source.Failed(); err != nil { // a read hit corruption, so the copy is incomplete
 		return m, err

@@ -133,7 +133,7 @@ func TestCompaction_CopiesTreesInFullPages(t *testing.T) {
 	result, err := compact(smallBatches(disk), trees())
 	must(t, err)
 	if after := digestIn(t, disk); after != before {
-		t.Error("the copy has other entries than the original")
+		t.Error("the copy's entries differ from the original's")
 	}
 	if result.BytesAfter > result.BytesBefore*3/5 {
 		t.Errorf("%d bytes before, %d after", result.BytesBefore, result.BytesAfter)
@@ -244,7 +244,7 @@ func TestCopy_Refuses(t *testing.T) {
 	shuffled(t, disk, 10, 1)
 	_, err := compact(smallBatches(disk), trees()[:1])
 	if unknown, ok := errors.AsType[*storage.UnknownStructureError](err); !ok || unknown.Name != "fixed" {
-		t.Errorf("a structure that nobody copies: %v", err)
+		t.Errorf("a structure without a part: %v", err)
 	}
 	_, err = compact(smallBatches(disk), []storage.Part{storage.TreePart("tree"), storage.TreePart("fixed")})
 	if _, ok := errors.AsType[*storage.CopyError](err); !ok {
@@ -353,7 +353,7 @@ func TestCompaction_NeedsLittleMemory(t *testing.T) {
 	_, err := compact(opts, trees())
 	must(t, err)
 	if digestIn(t, disk) != want {
-		t.Error("the copy has other entries than the original")
+		t.Error("the copy's entries differ from the original's")
 	}
 	env := storagetest.OpenWith(t, opts)
 	report, err := env.Report(true, nil)

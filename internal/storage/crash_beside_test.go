@@ -58,7 +58,7 @@ func TestCommit_SurvivesPowerCutBesideFlushAndSync(t *testing.T) {
 	}
 	s := env.Stats()
 	if s.Flushes < 5 || s.Syncs < 5 || s.Journals.Recycled == 0 {
-		t.Errorf("too little went on beside the commits: %+v", s)
+		t.Errorf("too little background activity during the commits: %+v", s)
 	}
 	must(t, env.Close())
 }

@@ -168,10 +168,10 @@ func (r *rare) want(t *testing.T) {
 	t.Helper()
 	for name, n := range map[string]int{
 		"journal recycled": int(r.Journals.Recycled), "journal rotated": int(r.Journals.Rotations),
-		"commit ahead of another": int(r.CommitsAhead),
-		"data file grown":         int(r.FilesGrown), "header written": int(r.Syncs), "root split": r.depth - 1,
+		"pipelined commit": int(r.CommitsAhead),
+		"data file grown":  int(r.FilesGrown), "header written": int(r.Syncs), "root split": r.depth - 1,
 		"transaction in flight kept": r.inFlightKept, "transaction in flight lost": r.inFlightLost, "records replayed": r.replayed,
-		"power cut in recovery": r.diedAgain, "recovery short of memory": r.spilled,
+		"power cut in recovery": r.diedAgain, "recovery spilled pages": r.spilled,
 	} {
 		t.Logf("%s: %d", name, n)
 		if n == 0 {
@@ -215,7 +215,7 @@ func (h *history) crashAgain(t *testing.T, name string, left *memfs.FS, random *
 	must(t, env.Close())
 	dying := left.AfterCrash(memfs.AllWritten, 0, memfs.DieAtOp(random.IntN(ops)))
 	if _, err := storage.Open(recoveryOptions(dying, random.IntN(3))); err == nil {
-		t.Fatalf("%s: recovery without power", name)
+		t.Fatalf("%s: recovery succeeded despite the power cut", name)
 	}
 	seen.diedAgain++
 	modes := memfs.CrashModes()
@@ -235,7 +235,7 @@ func (h *history) recover(t *testing.T, name string, left *memfs.FS, op int, see
 		}
 		digest := digestOf(t, env)
 		if !slices.Contains(allowed, digest) {
-			t.Fatalf("%s: open %d found the state after %d commits (-1: one that never was), not after %d or the %d that follow", name, i,
+			t.Fatalf("%s: open %d found the state after %d commits (-1: an unknown state), not after %d or the %d that follow", name, i,
 				slices.Index(h.digests, digest), slices.Index(h.digests, allowed[0]), len(allowed)-1)
 		}
 		if i == 0 {

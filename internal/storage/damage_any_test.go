@@ -86,7 +86,7 @@ func (p *patient) compact(t *testing.T, taken func(*memfs.FS) bool) {
 			return
 		}
 	}
-	t.Fatal("the compaction never was there")
+	t.Fatal("the compaction never reached the wanted state")
 }
 
 func (p *patient) options(disk vfs.FS) storage.Options {
@@ -144,7 +144,7 @@ func TestDamage_IsFoundOrHarmless(t *testing.T) {
 		"swap marker: harmless", "copy: harmless",
 	} {
 		if files[file] == 0 {
-			t.Errorf("never met: %s", file)
+			t.Errorf("outcome never occurred: %s", file)
 		}
 	}
 }
@@ -270,7 +270,7 @@ func (p *patient) wantTruth(t *testing.T, disk *memfs.FS, h harm) (outcome strin
 	if err != nil {
 		wantCorrupt(t, "open", err)
 		if p.algorithm != 0 && opts.Encryption.Memory.Stats().UsedBytes > 0 {
-			t.Error("pages in clear stay in memory after a failed open")
+			t.Error("decrypted pages remain in memory after a failed open")
 		}
 		return "found"
 	}

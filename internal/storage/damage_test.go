@@ -62,7 +62,7 @@ func TestOpen_UsesTheOtherHeader(t *testing.T) {
 			disk.Corrupt(file, change)
 			env := storagetest.Open(t, disk)
 			if got := digestOf(t, env); got != digests[len(digests)-1] {
-				t.Errorf("%s of %s: another state", how, file)
+				t.Errorf("%s of %s: recovered the wrong state", how, file)
 			}
 			must(t, env.Close())
 		}

@@ -41,7 +41,7 @@ func grow(t *testing.T, pages, need, room int64) (int64, error) {
 	d.file.users.Add(1)
 	err = d.reserve(page.No(need))
 	if d.pages*pageBytes != f.bytes {
-		t.Errorf("%d pages are known, %d bytes there", d.pages, f.bytes)
+		t.Errorf("dataFile counts %d pages, but the file has %d bytes", d.pages, f.bytes)
 	}
 	return d.pages, err
 }

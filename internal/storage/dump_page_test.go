@@ -63,11 +63,11 @@ func TestDumpPage_ShowsHeaders(t *testing.T) {
 
 		pages, beyond := reopenedPages(t, opts(disk))
 		if want := fmt.Sprintf("page %d is beyond the end", len(pages)); beyond == nil || !strings.Contains(beyond.Error(), want) {
-			t.Errorf("behind the last page: got %v, want %q", beyond, want)
+			t.Errorf("past the last page: got %v, want %q", beyond, want)
 		}
 		all := strings.Join(pages, "")
 		if strings.Contains(all, "match") || strings.Contains(all, "invalid") {
-			t.Errorf("sound pages look damaged:\n%s", all)
+			t.Errorf("intact pages are reported as damaged:\n%s", all)
 		}
 		wantDumped(t, pages, "page 0: reserved")
 		wantDumped(t, pages, "page 2: bitmap", "number       2\n", "flags        0\n")

@@ -70,7 +70,7 @@ func (v *vault) open() *crypt.Keys {
 func (v *vault) close() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	invariant.Assert(v.users > 0, "keys closed twice")
+	invariant.Assert(v.users > 0, "keys released twice")
 	if v.users--; v.users == 0 {
 		v.keys.Wipe()
 		v.keys = nil

@@ -58,7 +58,7 @@ func wantAbsent(t *testing.T, disk *memfs.FS, marker string) {
 		data, err := vfs.ReadFile(disk, name)
 		must(t, err)
 		if bytes.Contains(data, []byte(marker)) {
-			t.Fatalf("%s has the text in clear", name)
+			t.Fatalf("%s contains the plaintext", name)
 		}
 		found++
 	}
@@ -202,7 +202,7 @@ func readsRight(t *testing.T, disk *memfs.FS, a crypt.Algorithm, want uint64) bo
 		return err
 	})
 	if err == nil && digest != want {
-		t.Fatal("something else was read than what was written, without an error")
+		t.Fatal("read wrong data without an error")
 	}
 	return err == nil
 }
@@ -216,7 +216,7 @@ func TestEncrypted_NoKeyIsOpenAtRest(t *testing.T) {
 	tx, err := env.Read()
 	must(t, err)
 	if get(t, tx, "key") != "value" {
-		t.Error("reads something else")
+		t.Error("read the wrong value")
 	}
 	if held := opts.Encryption.Memory.Stats().UsedBytes; held == 0 {
 		t.Error("a transaction that read pages has no memory for them")
@@ -241,7 +241,7 @@ func TestSealer_GivesBackWhatWasSealed(t *testing.T) {
 	sealed, err := s.Seal([]byte("before"), plain, bound)
 	must(t, err)
 	if bytes.Contains(sealed, plain) {
-		t.Error("it is in clear")
+		t.Error("the sealed data contains the plaintext")
 	}
 	sealed = sealed[len("before"):]
 	if got, err := s.Unseal([]byte("a "), sealed, bound); err != nil || string(got) != "a dictionary" {

@@ -22,13 +22,13 @@ func TestEnv_OnARealDisk(t *testing.T) {
 		env, err := storage.Open(opts)
 		must(t, err)
 		if got := digestOf(t, env); got != w.Digest() {
-			t.Fatalf("opened anew after %d commits it is another state", w.Commits())
+			t.Fatalf("wrong state after %d commits and a reopen", w.Commits())
 		}
 		for range 100 {
 			must(t, w.Commit(env))
 		}
 		if got := digestOf(t, env); got != w.Digest() {
-			t.Fatalf("after %d commits it is another state", w.Commits())
+			t.Fatalf("wrong state after %d commits", w.Commits())
 		}
 		storagetest.Check(t, env)
 		must(t, env.Close())

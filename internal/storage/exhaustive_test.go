@@ -254,7 +254,7 @@ func (b *brief) recover(at string, left *memfs.FS, allowed []string) (replayed i
 		}
 		found := entriesOf(b.t, env)
 		if !slices.Contains(allowed, found) {
-			b.t.Fatalf("%s: open %d found a state that never was, or lost a confirmed commit", at, i)
+			b.t.Fatalf("%s: open %d found an unknown state, or lost a confirmed commit", at, i)
 		}
 		allowed = []string{found}
 		storagetest.Check(b.t, env)

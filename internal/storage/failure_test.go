@@ -62,7 +62,7 @@ func TestPrepare_FailureIsForGood(t *testing.T) {
 			must(t, put(env, "key", "value")) // wakes the journal preparer
 			synctest.Wait()
 			if _, ok := errors.AsType[*storage.FailedError](put(env, "key", "other")); !ok {
-				t.Errorf("%v: commits go on after a failed sync of the journals' directory", cause)
+				t.Errorf("%v: a commit succeeded after a failed sync of the journal directory", cause)
 			}
 		})
 	}
@@ -198,14 +198,14 @@ func TestOpen_IgnoresJournalsWhenPagesAreNewer(t *testing.T) {
 			damage(disk, journalsOf(t, disk))
 			opts := storagetest.Options(disk)
 			if _, err := storage.Open(opts); err == nil {
-				t.Fatal("the damage is not seen")
+				t.Fatal("the damage was not detected")
 			}
 			opts.IgnoreInvalidJournal = true
 			env, err := storage.Open(opts)
 			must(t, err)
 			must(t, env.View(func(tx *storage.ReadTx) error {
 				if got := get(t, tx, "key 1"); got != strings.Repeat("value ", 100) {
-					t.Errorf("reads %q of what the header tells of", got)
+					t.Errorf("read %q for a key that was committed before the header", got)
 				}
 				return nil
 			}))

@@ -169,7 +169,7 @@ func wantUsable(t *testing.T, name string, env *storage.Env, digests []uint64) {
 		return
 	}
 	if got := digestOf(t, env); got != digests[len(digests)-1] {
-		t.Errorf("%s: reads another state than was confirmed last", name)
+		t.Errorf("%s: the state differs from the last confirmed commit", name)
 	}
 	err := env.Update(func(tx *storage.WriteTx) error {
 		_, err := tx.WriteTree("after a full disk")
@@ -184,7 +184,7 @@ func wantUsable(t *testing.T, name string, env *storage.Env, digests []uint64) {
 func wantFailed(t *testing.T, name string, env *storage.Env, digests []uint64) {
 	t.Helper()
 	if got := digestOf(t, env); got != digests[len(digests)-1] {
-		t.Errorf("%s: reads another state than was confirmed last", name)
+		t.Errorf("%s: the state differs from the last confirmed commit", name)
 	}
 	for what, err := range map[string]error{
 		"update": env.Update(func(*storage.WriteTx) error { return nil }), "flush": env.Flush(), "sync": env.Sync(),
@@ -199,12 +199,12 @@ func wantAfterReopen(t *testing.T, name string, disk vfs.FS, digests []uint64, a
 	t.Helper()
 	env, err := storage.Open(storagetest.Options(disk))
 	if err != nil {
-		t.Fatalf("%s: open anew: %v", name, err)
+		t.Fatalf("%s: reopen: %v", name, err)
 	}
 	defer env.Close()
 	got := digestOf(t, env)
 	if got != digests[acked] && (acked+1 >= len(digests) || got != digests[acked+1]) {
-		t.Fatalf("%s: opened anew it is not what was confirmed", name)
+		t.Fatalf("%s: after reopening, the state differs from the confirmed one", name)
 	}
 	storagetest.Check(t, env)
 	if t.Failed() {
@@ -256,7 +256,7 @@ func TestOpen_ReadOnlyChangesNothing(t *testing.T) {
 	opts.ReadOnly = true
 	readOnly := storagetest.OpenWith(t, opts)
 	if got := digestOf(t, readOnly); got != w.Digest() {
-		t.Error("it shows another state")
+		t.Error("the read-only environment has the wrong state")
 	}
 	for what, err := range map[string]error{
 		"update": readOnly.Update(func(*storage.WriteTx) error { return nil }), "flush": readOnly.Flush(), "sync": readOnly.Sync(),
@@ -268,7 +268,7 @@ func TestOpen_ReadOnlyChangesNothing(t *testing.T) {
 	must(t, readOnly.Close())
 	for _, op := range left.Ops()[ops:] {
 		if op.Kind != memfs.Lock && op.Kind != memfs.Create {
-			t.Errorf("it did: %v", op)
+			t.Errorf("unexpected file operation: %v", op)
 		}
 	}
 	must(t, env.Close())

@@ -156,6 +156,6 @@ func TestTable_MatchesMap(t *testing.T) {
 		now.table.remove(100, no)
 	}
 	if now.table.root != nil {
-		t.Error("a table without pages still has nodes: readers would look for them")
+		t.Error("an empty table still has nodes, which readers would have to search")
 	}
 }

@@ -180,7 +180,7 @@ func (f *frames) mark() int {
 func (f *frames) release(mark int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	invariant.Assert(mark <= len(f.stack), "pages released that were released before")
+	invariant.Assert(mark <= len(f.stack), "release mark is above the stack of pinned pages")
 	for i, fr := range f.stack[mark:] {
 		fr.held = false
 		f.link(fr)

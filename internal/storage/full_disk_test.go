@@ -32,7 +32,7 @@ func TestOpen_ReadsOnAFullDisk(t *testing.T) {
 	last := digests[len(digests)-1]
 	for range 2 {
 		if got := digestOf(t, env); got != last {
-			t.Fatal("reads another state than was confirmed last")
+			t.Fatal("the state differs from the last confirmed commit")
 		}
 		for what, act := range map[string]func() error{"write": func() error { return put(env, "key", "value") }, "flush": env.Flush, "sync": env.Sync} {
 			if err := act(); !isDiskFull(err) {
@@ -137,7 +137,7 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 		}
 	}
 	if refused == 0 {
-		t.Error("nothing is kept for deletions")
+		t.Error("no space is reserved for deletions")
 	}
 	for i := range 20 {
 		if err := update(true, i); err != nil {
@@ -183,7 +183,7 @@ func TestCommit_GoesOnAfterAShortage(t *testing.T) {
 			}
 			refused++
 			if !isDiskFull(err) || strings.Contains(err.Error(), "disk full") {
-				t.Fatalf("%v: got %v, want *DiskFullError that says what is short", kind, err)
+				t.Fatalf("%v: got %v, want *DiskFullError that names the exhausted resource", kind, err)
 			}
 			if refused == 20 {
 				disk.Fail(nil)

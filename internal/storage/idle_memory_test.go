@@ -54,14 +54,14 @@ func TestEncrypted_IdleProcessHasNothingInClear(t *testing.T) {
 	lines := bufio.NewScanner(out)
 	said := waitFor(lines, "busy")
 	if hits := inMemory(t, child.Process.Pid, marker); said != "" || hits == 0 {
-		t.Errorf("the search finds %d places while a transaction is open, it must find some: %s", hits, said)
+		t.Errorf("found the marker %d times while a transaction is open, want at least once: %s", hits, said)
 	}
 	_, err = fmt.Fprintln(in, "go on")
 	must(t, err)
 	said = waitFor(lines, "idle")
 	for name, what := range map[string][]byte{"text": marker, "key": key} {
 		if hits := inMemory(t, child.Process.Pid, what); said != "" || hits > 0 {
-			t.Errorf("%d places of an idle process have the %s: %s", hits, name, said)
+			t.Errorf("%d memory locations of the idle process contain the %s: %s", hits, name, said)
 		}
 	}
 	must(t, in.Close())

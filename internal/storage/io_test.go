@@ -32,7 +32,7 @@ func eventsOf(env *storage.Env, after uint64) string {
 
 // Creating, committing, flushing and syncing record exactly these events.
 func TestIO_OfAKnownLoad(t *testing.T) {
-	storagetest.PlainOnly(t, "images of encrypted pages are written besides")
+	storagetest.PlainOnly(t, "encrypted environments also write page images")
 	opts := storagetest.Options(memfs.New())
 	env := storagetest.OpenWith(t, opts)
 	f := func(what string, act func() error, want string) {
@@ -159,7 +159,7 @@ func TestIO_RecordsFailures(t *testing.T) {
 		return errDisk
 	})
 	if err := put(env, "key", "value"); err == nil {
-		t.Fatal("a broken disk took a commit")
+		t.Fatal("a commit succeeded on a broken disk")
 	}
 	if got, want := eventsOf(env, last), "JournalWrite journals/0000000000000000002.journal 4096 failed\n"; got != want {
 		t.Errorf("got %s, want %s", got, want)

@@ -54,7 +54,7 @@ func wantTrees(tx *storage.ReadTx, structures, first, round int) error {
 			}
 		}
 		if _, ok := tx.Tree("none"); ok {
-			return fmt.Errorf("a tree is found that nobody made")
+			return fmt.Errorf("found a tree that was never created")
 		}
 	}
 	return nil

@@ -35,7 +35,7 @@ func (b *backedUp) settledJournals() int {
 func wantGone(t *testing.T, err error, diverged bool) {
 	t.Helper()
 	if gone, ok := errors.AsType[*storage.LogGoneError](err); !ok || gone.Diverged != diverged {
-		t.Fatalf("got %v, want a log that is gone, diverged: %t", err, diverged)
+		t.Fatalf("got %v, want a *LogGoneError with Diverged: %t", err, diverged)
 	}
 }
 
@@ -147,7 +147,7 @@ func TestHoldLog_KnowsAnotherHistory(t *testing.T) {
 		_, err = b.env.HoldLog("a", b.start)
 		wantGone(t, err, true)
 		if b.restart(false); b.env.Continues(b.start) {
-			t.Errorf("older files continue a later export; with its list of holds: %t", newerFile)
+			t.Errorf("older files claim to descend from a later export; newer holds file: %t", newerFile)
 		}
 		must(t, b.env.Close())
 	}
@@ -197,7 +197,7 @@ func TestCompaction_TellsOfUnshippedLog(t *testing.T) {
 	result, err := c.Swap()
 	must(t, errors.Join(err, c.Close()))
 	if b.open(); result.UnshippedCommits != unshipped || len(b.env.LogHolds()) > 0 || b.env.Continues(b.start) || b.env.Identity() == before {
-		t.Errorf("%d commits are told of, want %d; holds %q", result.UnshippedCommits, unshipped, b.env.LogHolds())
+		t.Errorf("%d unshipped commits reported, want %d; holds %q", result.UnshippedCommits, unshipped, b.env.LogHolds())
 	}
 }
 
@@ -339,6 +339,6 @@ func TestAssembly_RefusesWhatDoesNotFit(t *testing.T) {
 	}
 	must(t, b.env.Close())
 	if _, err := storage.NewAssembly(b.disk, storagetest.Dir); err == nil {
-		t.Error("an assembly begins over an environment")
+		t.Error("NewAssembly succeeded in a directory that holds an environment")
 	}
 }

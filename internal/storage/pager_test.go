@@ -58,7 +58,7 @@ func TestReadTx_ReadsMuchInLittleMemory(t *testing.T) {
 			}
 			tx.Forget()
 			if tx.HeldBytes() != 0 {
-				return fmt.Errorf("%d bytes held after Forget", tx.HeldBytes())
+				return fmt.Errorf("%d bytes held after ReleasePages", tx.HeldBytes())
 			}
 		}
 		return nil

@@ -113,7 +113,7 @@ func TestLongReaders_HoldOneVersionOfAPageEach(t *testing.T) {
 				// extra commit.
 				const slack = 16 * 8192
 				if bound := int64(readers+1)*int64(s.UsedPages)*8192 + slack; s.HeldBytes > bound {
-					t.Fatalf("%d bytes held beside %d readers, want at most %d", s.HeldBytes, readers, bound)
+					t.Fatalf("%d bytes held with %d readers, want at most %d", s.HeldBytes, readers, bound)
 				}
 			}
 		}

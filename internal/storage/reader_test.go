@@ -160,7 +160,7 @@ func TestEnv_ConcurrentReadersSeeWholeCommits(t *testing.T) {
 				}
 				for range 1 + i*2 { // some readers stay open for several scans
 					if got := sum(tx); got != accounts*start {
-						t.Errorf("reader %d, look %d: sum %d, want %d", i, n, got, accounts*start)
+						t.Errorf("reader %d, transaction %d: sum %d, want %d", i, n, got, accounts*start)
 						stop.Store(true)
 					}
 				}
@@ -176,7 +176,7 @@ func TestEnv_ConcurrentReadersSeeWholeCommits(t *testing.T) {
 	stop.Store(true)
 	readers.Wait()
 	if !enough() {
-		t.Errorf("too few flushes and syncs beside the readers to prove anything: %+v", env.Stats())
+		t.Errorf("too few flushes and syncs during the reads to prove anything: %+v", env.Stats())
 	}
 }
 
@@ -260,14 +260,14 @@ func TestAgain_ReadsTheSameState(t *testing.T) {
 			}
 			reader.Close()
 			if opts.Encryption != nil && env.KeysOpen() {
-				t.Error("keys are in memory while nobody reads")
+				t.Error("keys are in memory although no transaction is reading")
 			}
 		}
 		last := keeper.Again()
 		keeper.Close()
 		must(t, put(env, "a", "3"))
 		if got := get(t, last, "a"); got != "1" {
-			t.Errorf("read %q after its keeper was closed, want 1", got)
+			t.Errorf("read %q after the original was closed, want 1", got)
 		}
 		last.Close()
 		if n := env.Stats().Readers; n != 0 {

@@ -47,12 +47,12 @@ func (e *Env) recover() (err error) {
 		if end.Ignored == nil {
 			return err
 		}
-		e.opts.Logger.Warn("pages newer than the journal ignored", "dir", e.opts.Dir, "err", err)
+		e.opts.Logger.Warn("ignored pages that are newer than the journal", "dir", e.opts.Dir, "err", err)
 	}
 	e.counts.recoveredRecords, e.counts.recoverBytes = int64(end.Records), end.Bytes
 	e.owners = recoverOwner
 	if end.Ignored != nil {
-		e.opts.Logger.Warn("invalid journal ignored", "dir", e.opts.Dir, "err", end.Ignored)
+		e.opts.Logger.Warn("ignored invalid journal", "dir", e.opts.Dir, "err", end.Ignored)
 		r.mark.tx = max(r.mark.tx, TxID(end.TxSeen)) // so that no page appears to come from a future transaction
 	}
 	r.mark.end = end.Position

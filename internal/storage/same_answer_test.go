@@ -76,10 +76,10 @@ type sameSeen struct {
 func (s *sameSeen) want(t *testing.T) {
 	t.Helper()
 	for name, n := range map[string]*atomic.Int64{
-		"commit ahead of another": &s.ahead, "transaction rolled back": &s.rolledBack, "write refused because of a reader": &s.refused,
+		"pipelined commit": &s.ahead, "transaction rolled back": &s.rolledBack, "write refused because of a reader": &s.refused,
 		"reopened": &s.reopened, "power cut": &s.cut, "compacted": &s.compacted, "old state read": &s.oldRead, "reader renewed": &s.renewed,
 		"flushed": &s.flushed, "synced": &s.synced, "journal recycled": &s.recycled, "records replayed": &s.replayed,
-		"recovery short of memory": &s.spilled,
+		"recovery spilled pages": &s.spilled,
 	} {
 		t.Logf("%s: %d", name, n.Load())
 		if n.Load() == 0 {
@@ -161,7 +161,7 @@ func (r *sameRun) play(steps int) {
 	r.open()
 	r.look()
 	if r.answers[r.w.Commits()] != r.w.Digest() {
-		r.fail("the end is not what the workload says")
+		r.fail("the final state differs from the workload's model")
 	}
 	r.closeAll()
 	if r.algorithm != 0 {
@@ -258,7 +258,7 @@ func (r *sameRun) wait() {
 func (r *sameRun) look() {
 	r.wait()
 	if digestOf(r.t, r.env) != r.answer(r.w.Commits()) {
-		r.fail("another state than after these commits")
+		r.fail("the state differs from the expected one for this number of commits")
 	}
 	if r.step%4 == 0 {
 		storagetest.Check(r.t, r.env)
@@ -284,7 +284,7 @@ func (r *sameRun) beginReader(random *rand.Rand) {
 	digest := r.digestIn(tx)
 	for commits := r.w.Commits() - waiting; digest != r.answer(commits); commits++ {
 		if commits == r.w.Commits() {
-			r.fail("a reader began with a state that never was, or is over")
+			r.fail("a new reader sees an unknown or outdated state")
 		}
 	}
 	if random.IntN(8) == 0 {

@@ -78,7 +78,7 @@ func (d *slowDisk) begin(act func() error) <-chan error {
 	synctest.Wait()
 	select {
 	case err := <-done:
-		d.t.Fatalf("it did not wait for the disk: %v", err)
+		d.t.Fatalf("the operation did not block on the disk: %v", err)
 	default:
 	}
 	return done
@@ -198,7 +198,7 @@ func TestSlowDisk_SlowSync(t *testing.T) {
 
 // Commits and reads continue during a slow flush, and the flushed pages are readable afterwards.
 func TestSlowDisk_SlowFlush(t *testing.T) {
-	storagetest.PlainOnly(t, "images of encrypted pages are written besides")
+	storagetest.PlainOnly(t, "encrypted environments also write page images")
 	onSlowDisk(t, func(d *slowDisk) {
 		must(t, put(d.env, "large", strings.Repeat("x", 3<<20)))
 		d.takes("data", false, 4*time.Second, nil)

@@ -108,7 +108,7 @@ func (c *chain) publish(s *snapshot, garbage []*buffer) {
 	s.older = before
 	if before != nil {
 		if s.number != before.number+1 { // checked here because Assert would allocate its arguments
-			invariant.Assert(false, "snapshot %d follows %d: one that was pending was overtaken", s.number, before.number)
+			invariant.Assert(false, "snapshot %d follows %d: a pending snapshot was overtaken", s.number, before.number)
 		}
 		before.newer = s
 		for old := before; old != nil && old.tx == before.tx && s.tx > before.tx; old = old.older {

@@ -72,7 +72,7 @@ func finishSwapIfStands(opts *Options, m swapMarker) error {
 		return err
 	}
 	if !stands {
-		opts.Logger.Warn("compaction dropped: the environment was opened after it was copied", "dir", opts.Dir)
+		opts.Logger.Warn("discarded compaction because the environment was opened after it was copied", "dir", opts.Dir)
 		return dropCopy(opts)
 	}
 	return finishSwap(opts, m)

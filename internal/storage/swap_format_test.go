@@ -63,10 +63,10 @@ func TestSwapMarker_AsDocumented(t *testing.T) {
 		{swapCheckOff, 8, "checksum: XXH3-64 of all before it"},
 	} {
 		if line := fmt.Sprintf("| %d | %d | %s |", row.off, row.bytes, row.what); !strings.Contains(string(page), line) {
-			t.Errorf("the page lacks the line %s", line)
+			t.Errorf("swap.md lacks the line %s", line)
 		}
 	}
 	if string(appendSwap(nil, sampleMarker)[:8]) != "rookswp1" {
-		t.Error("the magic is another one")
+		t.Error("wrong magic")
 	}
 }

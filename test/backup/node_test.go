@@ -106,7 +106,7 @@ func (n *testNode) end() {
 func skipIfShort(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("starts whole nodes")
+		t.Skip("starts complete nodes")
 	}
 }
 
@@ -237,7 +237,7 @@ func await(t testing.TB, what string, isTrue func() bool) {
 		select {
 		case <-look.C:
 		case <-limit:
-			t.Fatalf("waited in vain until %s", what)
+			t.Fatalf("timed out waiting until %s", what)
 		}
 	}
 }

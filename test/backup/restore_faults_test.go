@@ -127,7 +127,7 @@ func TestRestore_RefusesBeforeTheFirstByte(t *testing.T) {
 	f(n, http.StatusBadRequest, object{"Transaction": "7"}, "property Transaction is string, expected an integer")
 	f(n, http.StatusBadRequest, object{"Type": "GoogleCloud"}, "not supported")
 	if !n.points(object{"BackupLocation": "shop"}).NeedsKey {
-		t.Error("the list of points does not ask for the key")
+		t.Error("the list of restore points does not report that a key is needed")
 	}
 	strict := startNode(t, "--Backup.LocalRootPath="+root, "--Security.UnsecuredEncryption.Allowed=false")
 	f(strict, http.StatusBadRequest, nil, "unless Encrypted is false")
@@ -226,7 +226,7 @@ func TestRestore_PowerCuts(t *testing.T) {
 				modes := memfs.CrashModes()
 				left := disk.CrashAt(op, modes[rng.IntN(len(modes))], rng.Uint64())
 				after, finished := startNodeOn(t, left, "/data"), false
-				await(t, fmt.Sprintf("the restore that was cut at operation %d is whole or gone", op), func() bool {
+				await(t, fmt.Sprintf("the restore that was cut at operation %d is complete or deleted", op), func() bool {
 					now := after.Server.Cluster().State()
 					d, lives := now.Database("Copy")
 					_, taken := now.DatabaseID("Copy")
@@ -234,7 +234,7 @@ func TestRestore_PowerCuts(t *testing.T) {
 					return finished || !taken
 				})
 				if _, err := left.Stat(server.DatabaseDir("/data", "Copy")); !finished && (op == last || !errors.Is(err, fs.ErrNotExist)) {
-					t.Fatalf("cut at operation %d of %d: the database is gone, and its directory gives %v", op, last, err)
+					t.Fatalf("cut at operation %d of %d: the database is gone, and Stat of its directory returns %v", op, last, err)
 				}
 				if finished {
 					whole++

@@ -248,7 +248,7 @@ func TestRestore_ToATransactionOrATime(t *testing.T) {
 		all := n.points(object{"BackupLocation": s.folder}).Databases
 		return len(all) > 0 && len(all[0].Spans) > 0 && all[0].Spans[0].To.Transaction >= tx
 	}
-	await(t, "the first snapshot is there", func() bool { return reaches(1) })
+	await(t, "the first snapshot exists", func() bool { return reaches(1) })
 	s.change()
 	n.ok("PUT", "/databases/Shop/docs?id=last", object{})
 	point, want := n.db("Shop").Env().LastCommit(), backuptest.ExactDigest(t, n.db("Shop"))
@@ -321,7 +321,7 @@ func TestRestore_StartsWithItsTasksOff(t *testing.T) {
 				"Expiration": object{"DeleteFrequencyInSec": 86400}, "Refresh": object{"RefreshFrequencyInSec": 86400},
 				"TimeSeries": object{"Collections": object{"None": object{"RawPolicy": object{"RetentionTime": object{"Value": 60, "Unit": "Second"}}}}},
 			}, nil)
-			await(t, "the original has looked for expired documents", func() bool {
+			await(t, "the original has run its expiration job", func() bool {
 				jobs, err := n.Server.Jobs(t.Context(), "Shop")
 				must(t, err)
 				return slices.ContainsFunc(jobs, func(j job.State) bool { return j.Name == "Expiration" && !j.Last.Start.IsZero() })

@@ -52,7 +52,7 @@ func (n *testNode) runNow(database string, id uint64) (answer string) {
 // awaitText waits until the response to a GET of path contains text.
 func (n *testNode) awaitText(path, text string) {
 	n.t.Helper()
-	await(n.t, path+" says "+text, func() bool { return strings.Contains(n.ok("GET", path, nil), text) })
+	await(n.t, path+" contains "+text, func() bool { return strings.Contains(n.ok("GET", path, nil), text) })
 }
 
 // startSecuredNode starts a secured node whose clock runs clockOffset nanoseconds ahead. The node
@@ -176,7 +176,7 @@ func TestSchedule_IsCanceledThroughAnyMember(t *testing.T) {
 		t.Error("two backups run at a time")
 	}
 	a.ok("POST", fmt.Sprint("/databases/shop/operations/kill?id=", decode[struct{ OperationID int64 }](t, running).OperationID), nil)
-	await(t, "the second has its turn", isBeyond(second, "Waiting"))
+	await(t, "the second backup runs", isBeyond(second, "Waiting"))
 	a.ok("POST", fmt.Sprintf("/admin/backup-task/delay?database=shop&taskId=%d&duration=01:00:00", second), nil)
 	for _, answer := range []string{running, waiting} {
 		if state := a.awaitOperation("shop", answer); state.Status != "Canceled" {
@@ -269,7 +269,7 @@ func TestSchedule_WarnsAndReleases(t *testing.T) {
 	wantParts(t, n.ok("GET", "/databases", nil), "the log cannot be shipped", "has no backup task")
 	wantParts(t, n.ok("GET", "/databases/shop/tasks/status", nil), "Failing")
 	if strings.Contains(n.log(), "without a recent proven backup") {
-		t.Error("a newcomer is warned at once")
+		t.Error("a new database got a warning immediately")
 	}
 	ahead.Store(int64(time.Hour))
 	n.awaitText("/admin/cluster/events", "reports unprotected writes")

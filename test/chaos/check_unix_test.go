@@ -138,7 +138,7 @@ func (has contents) check(writers []*writer) error {
 		}
 	}
 	if slices.Sort(wrong); len(wrong) > 0 {
-		return fmt.Errorf("%d faults, such as: %s", len(wrong), strings.Join(wrong[:min(len(wrong), 10)], "; "))
+		return fmt.Errorf("%d problems, such as: %s", len(wrong), strings.Join(wrong[:min(len(wrong), 10)], "; "))
 	}
 	return nil
 }

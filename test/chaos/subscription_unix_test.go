@@ -70,9 +70,9 @@ func TestSubscriptionKills(t *testing.T) {
 		defer l.mu.Unlock()
 		slices.Sort(gaps)
 		t.Logf("%d kills: the next batch after %v (p50), %v (p90), %v (worst)", len(gaps), gaps[len(gaps)/2], gaps[len(gaps)*9/10], gaps[len(gaps)-1])
-		t.Logf("%d documents written, %d missed, %d repeated as they were not confirmed, %d repeated though they were", len(l.written), len(l.missed()), l.repeated, len(l.wrong))
+		t.Logf("%d documents written, %d missed, %d repeated before confirmation, %d repeated after it", len(l.written), len(l.missed()), l.repeated, len(l.wrong))
 		if len(l.wrong) > 0 {
-			t.Errorf("confirmed documents have come again: %q", l.wrong[:min(len(l.wrong), 20)])
+			t.Errorf("confirmed documents were delivered again: %q", l.wrong[:min(len(l.wrong), 20)])
 		}
 	}()
 	c.Until("the worker has all documents", func() error {
@@ -160,12 +160,12 @@ func (l *ledger) missed() (ids []string) {
 // awaitBatch waits for the first batch that arrives later than after, from a node for which isFrom
 // returns true.
 func (l *ledger) next(c *nodes.Cluster, after time.Time, isFrom func(node string) bool) (found arrival) {
-	c.Until("a batch comes", func() error {
+	c.Until("a batch arrives", func() error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		i := slices.IndexFunc(l.arrivals, func(a arrival) bool { return a.at.After(after) && isFrom(a.node) })
 		if i < 0 {
-			return fmt.Errorf("none has for %v", time.Since(after))
+			return fmt.Errorf("no batch for %v", time.Since(after))
 		}
 		found, l.arrivals = l.arrivals[i], nil
 		return nil
@@ -183,7 +183,7 @@ func (l *ledger) killOwner(t *testing.T, c *nodes.Cluster, owner string) time.Du
 	c.Kill(node)
 	next := l.next(c, killed, func(node string) bool { return node != owner })
 	gap := next.at.Sub(killed).Round(time.Millisecond)
-	t.Logf("%s killed (the leader was %s): %s goes on after %v", owner, leader, next.node, gap)
+	t.Logf("%s killed (the leader was %s): %s took over after %v", owner, leader, next.node, gap)
 	c.Restart(node)
 	// the subscription moves back to its mentor
 	l.next(c, time.Now(), func(node string) bool { return node == owner })

@@ -69,7 +69,7 @@ func TestCluster_StatusOnEveryNode(t *testing.T) {
 		}
 	}
 	write("before")
-	c.until("each node knows all", func(s *server) bool { got := statusOf(t, s); return got.Leader != "" && got.isWhole(10) })
+	c.until("each node reports a healthy cluster", func(s *server) bool { got := statusOf(t, s); return got.Leader != "" && got.isWhole(10) })
 
 	if code, out := runToEnd(t, "cluster", "status", c.servers[2].url, "-o", "table"); code != 0 || !strings.Contains(out, "All replicas are up to date.") {
 		t.Errorf("status: exit code %d\n%s", code, out)

@@ -46,7 +46,7 @@ func (c *nodes) until(what string, is func(*server) bool) {
 	for _, s := range c.servers {
 		for !is(s) {
 			if time.Now().After(deadline) {
-				c.t.Fatalf("after a minute it is not so that %s:\n%s", what, s.text())
+				c.t.Fatalf("timed out waiting until %s:\n%s", what, s.text())
 			}
 			<-time.After(20 * time.Millisecond)
 		}
@@ -188,7 +188,7 @@ func TestCluster_MovesADatabase(t *testing.T) {
 		a.must(t, "PUT", fmt.Sprint("/databases/One/docs?id=docs/", i), `{}`)
 	}
 	if got, err := b.request(t.Context(), "GET", "/databases/One/docs?id=docs/1", ""); err != nil || got.status != 410 {
-		t.Errorf("a node without the database answers %d: %v", got.status, err)
+		t.Errorf("a node without the database responds with %d: %v", got.status, err)
 	}
 	tag := "B"
 	a.must(t, "PUT", "/admin/databases/node?name=One&node="+tag, "")
@@ -237,7 +237,7 @@ func TestCluster_OneNodeExpiresDocuments(t *testing.T) {
 		})
 		list := workers()
 		if len(list) != 1 {
-			t.Fatalf("%d of %d nodes looked for expired documents, want 1", len(list), len(c.servers))
+			t.Fatalf("%d of %d nodes ran the expiration job, want 1", len(list), len(c.servers))
 		}
 		list[0].kill()
 		c.servers = slices.DeleteFunc(c.servers, func(s *server) bool { return s == list[0] })
@@ -263,10 +263,10 @@ func TestCluster_RemovedReplicaHandsOverItsWrites(t *testing.T) {
 	c.servers = c.servers[1:]
 	deleted := c.servers[1].must(t, "DELETE", "/admin/databases", `{"DatabaseNames":["Two"],"HardDelete":true,"FromNodes":["B"],"TimeToWaitForConfirmation":500}`)
 	if got := string(deleted.field(t, "PendingDeletes")); got != `["B"]` {
-		t.Errorf("pending deletes while nobody can take what B has: %s", got)
+		t.Errorf("pending deletes while no replica can receive B's writes: %s", got)
 	}
 	if got, err := b.request(t.Context(), "PUT", "/databases/Two/docs?id=docs/late", `{}`); err != nil || got.status != 410 {
-		t.Errorf("a node that deletes its replica answers a write with %d %s, %v", got.status, got.body, err)
+		t.Errorf("a node that deletes its replica responds to a write with %d %s, %v", got.status, got.body, err)
 	}
 	c.servers = append(c.servers, startServer(t, c.dirs[0]))
 	c.until("B has deleted its replica", func(s *server) bool {

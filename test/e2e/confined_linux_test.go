@@ -53,9 +53,9 @@ func TestServer_ImportsWithinConfinedMemory(t *testing.T) {
 			i.wantCount(t)
 			resident, anonymous := i.server.residentPeak(), i.peak.Load()
 			if anonymous > mib<<20 {
-				t.Errorf("%d MiB of memory of its own, %d are allowed", anonymous>>20, mib)
+				t.Errorf("%d MiB of anonymous memory, %d are allowed", anonymous>>20, mib)
 			}
-			t.Logf("%d documents in %v; %d MiB of its own, %d MiB resident at the peak with mapped files",
+			t.Logf("%d documents in %v; %d MiB anonymous, %d MiB resident at the peak with mapped files",
 				i.count(), took.Round(time.Millisecond), anonymous>>20, resident>>20)
 			for round := range rounds {
 				i.run(t, 1<<30, func() { i.takeMemoryAway(t, round) })
@@ -190,7 +190,7 @@ func (i *importing) takeMemoryAway(t *testing.T, round int) {
 	for from := i.count(); i.count() < from+int64(4+round%5)*importBatch; time.Sleep(time.Millisecond) {
 		select {
 		case <-i.server.ended:
-			t.Errorf("the server ended by itself:\n%s", tail(i.server.text()))
+			t.Errorf("the server exited unexpectedly:\n%s", tail(i.server.text()))
 			return
 		case <-t.Context().Done():
 			return
@@ -199,7 +199,7 @@ func (i *importing) takeMemoryAway(t *testing.T, round int) {
 	}
 	little := unix.Rlimit{Cur: 1 << 20, Max: 1 << 20}
 	if err := unix.Prlimit(i.server.cmd.Process.Pid, syscall.RLIMIT_DATA, &little, nil); err != nil {
-		t.Logf("memory cannot be taken away here: %v", err)
+		t.Logf("cannot lower the memory limit: %v", err)
 		i.server.kill()
 	}
 	select {
@@ -228,7 +228,7 @@ func (i *importing) wantCount(t *testing.T) {
 	i.server.must(t, "GET", "/databases/Import/stats", "").decode(t, &stats)
 	got, least := stats.CountOfDocuments, i.count()
 	if got < least || got > least+importWriters*importBatch || got%importBatch != 0 {
-		t.Errorf("%d documents are there, %d were acknowledged in batches of %d", got, least, importBatch)
+		t.Errorf("%d documents are stored, %d were acknowledged in batches of %d", got, least, importBatch)
 	}
 }
 

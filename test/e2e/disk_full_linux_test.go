@@ -45,7 +45,7 @@ func TestServer_OutlivesAFullDisk(t *testing.T) {
 	if code, out := runToEnd(t, "check", disk.data()); code != 0 {
 		t.Errorf("check after %d rounds: exit code %d\n%s", rounds, code, out)
 	}
-	t.Logf("%d writes refused, %d databases renewed; longest time from room to the first write: %v", f.refusals, f.renewed, f.longest)
+	t.Logf("%d writes refused, %d databases recreated; longest time from freeing space to the first write: %v", f.refusals, f.renewed, f.longest)
 }
 
 // diskFullTest repeatedly fills and frees a disk, and tracks the acknowledged writes.
@@ -86,13 +86,13 @@ func (f *filling) round(t *testing.T, round int) {
 	case 2:
 		f.fill(t, round, 1) // kills the server while the other writers are still active
 		f.startOnFullDisk(t)
-		f.resume(t, round, "a server killed at work and started on the full disk", resumeTime)
+		f.resume(t, round, "a server killed under load and started on the full disk", resumeTime)
 	case 3:
 		f.fill(t, round, fillWriters)
 		f.server.kill()
 		f.disk.free(t)
 		f.server = startServer(t, f.disk.data())
-		f.resume(t, round, "a server started with room", resumeTime)
+		f.resume(t, round, "a server started with free space", resumeTime)
 	}
 	f.settle(t)
 	f.wantAll(t)
@@ -222,7 +222,7 @@ func (f *filling) resume(t *testing.T, round int, what string, within time.Durat
 			break
 		}
 		if time.Since(start) > within {
-			t.Fatalf("round %d, %s: refused %v after there was room: status %d: %s", round, what, within, a.status, a.body)
+			t.Fatalf("round %d, %s: refused %v after space was freed: status %d: %s", round, what, within, a.status, a.body)
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
@@ -236,14 +236,14 @@ func (f *filling) settle(t *testing.T) {
 	t.Helper()
 	for id, value := range f.unknown {
 		if got, found := loadFrom(t, f.server, "Full", id); found && got != value {
-			t.Errorf("%s had no answer and is there in half: %d bytes of %d", id, len(got), len(value))
+			t.Errorf("%s got no response and is partly stored: %d bytes of %d", id, len(got), len(value))
 		} else if found {
 			f.acked[id] = value
 		}
 	}
 	for _, id := range f.refused {
 		if _, found := loadFrom(t, f.server, "Full", id); found {
-			t.Errorf("%s was refused and is there", id)
+			t.Errorf("%s was refused, but is stored", id)
 		}
 	}
 }

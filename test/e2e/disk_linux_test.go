@@ -21,7 +21,7 @@ func mountSmallDisk(t *testing.T, sizeBytes string) smallDisk {
 	}
 	d := smallDisk{t.TempDir()}
 	if err := syscall.Mount("tmpfs", d.dir, "tmpfs", syscall.MS_NODEV|syscall.MS_NOSUID, "mode=700,size="+sizeBytes); err != nil {
-		t.Skipf("no small file system may be mounted here: %v", err)
+		t.Skipf("cannot mount a tmpfs: %v", err)
 	}
 	t.Cleanup(func() {
 		if err := syscall.Unmount(d.dir, 0); err != nil {
@@ -58,7 +58,7 @@ func (d smallDisk) leave(t *testing.T, bytes int64) {
 	for tries := 1; ; tries++ { // the server may use space between the check and the allocation
 		take := d.freeBytes(t) - bytes
 		if take <= 0 {
-			t.Fatalf("%d bytes are free before the disk is filled, %d were to stay: what is tested keeps too much", take+bytes, bytes)
+			t.Fatalf("%d bytes are free before the disk is filled, but %d should remain: the server uses too much space", take+bytes, bytes)
 		}
 		err := syscall.Fallocate(int(file.Fd()), 0, 0, take)
 		if err == nil {

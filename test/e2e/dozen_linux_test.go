@@ -41,8 +41,8 @@ func TestServer_ADozenShareTheMachine(t *testing.T) {
 		if peak > dozenMiB<<20 {
 			t.Errorf("server %d: %d MiB resident at the peak, %d are allowed", i, peak>>20, dozenMiB)
 		}
-		t.Logf("server %d: %d MiB of its own, %d MiB resident at the peak", i, own>>20, peak>>20)
+		t.Logf("server %d: %d MiB anonymous, %d MiB resident at the peak", i, own>>20, peak>>20)
 		total += own
 	}
-	t.Logf("all: %d MiB of their own", total>>20)
+	t.Logf("all: %d MiB anonymous", total>>20)
 }

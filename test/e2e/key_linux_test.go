@@ -42,7 +42,7 @@ func TestEncrypted_IdleServerHasNoKeyInMemory(t *testing.T) {
 		}
 	}
 	if inMemoryOf(t, s.cmd.Process.Pid, "DatabaseDoesNotExistException") == "" {
-		t.Error("the search does not find what is there: it is worth nothing")
+		t.Error("the scan misses a string that is known to be in memory")
 	}
 	stop(t, s)
 }
@@ -52,12 +52,12 @@ func inMemoryOf(t *testing.T, pid int, word string) string {
 	t.Helper()
 	maps, err := os.Open(fmt.Sprintf("/proc/%d/maps", pid))
 	if err != nil {
-		t.Skipf("no view of other processes: %v", err)
+		t.Skipf("cannot inspect other processes: %v", err)
 	}
 	defer maps.Close()
 	memory, err := os.Open(fmt.Sprintf("/proc/%d/mem", pid))
 	if err != nil {
-		t.Skipf("no view of other processes: %v", err)
+		t.Skipf("cannot inspect other processes: %v", err)
 	}
 	defer memory.Close()
 	for lines := bufio.NewScanner(maps); lines.Scan(); {

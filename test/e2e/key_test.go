@@ -108,7 +108,7 @@ func TestKey_OfADatabaseGoesToASafeAndBack(t *testing.T) {
 	}
 
 	if code, out, said := runWith(t, "", nil, "key", "print", "Secret", data); code != 2 || out != "" || !strings.Contains(said, "--yes-show") {
-		t.Errorf("without saying that it is meant: %d %s%s", code, out, said)
+		t.Errorf("without --yes-show: %d %s%s", code, out, said)
 	}
 	key := mustRun(t, "", nil, "key", "print", "Secret", "--yes-show", data)
 	if !isKey(key) {
@@ -127,7 +127,7 @@ func TestKey_OfADatabaseGoesToASafeAndBack(t *testing.T) {
 	mustRun(t, key, nil, "key", "store", "Secret", data)
 	other := mustRun(t, "", nil, "key", "generate")
 	if code, _, said := runWith(t, other, nil, "key", "store", "Secret", data); code != 1 || !strings.Contains(said, "already has a key") {
-		t.Errorf("another key over it: %d %s", code, said)
+		t.Errorf("overwriting with another key: %d %s", code, said)
 	}
 	s = startServer(t, dir)
 	wantSecret(t, s, "Secret")
@@ -245,7 +245,7 @@ func TestKey_RefusesCallsThatMakeNoSense(t *testing.T) {
 	f([]string{"key", "print", "a", "--yes-show", "--DataDirr=x"}, "DataDir")
 	f([]string{"key", "print", "a", "--yes-show", "--DataDir=" + filepath.Join(dir, "nothing")}, "no data directory")
 	if entries, err := os.ReadDir(dir); err != nil || len(entries) > 0 {
-		t.Errorf("a look made %v, %v", entries, err)
+		t.Errorf("a read-only command created %v, %v", entries, err)
 	}
 	f([]string{"key", "unknown"}, "unknown")
 }

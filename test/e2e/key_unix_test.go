@@ -32,7 +32,7 @@ func TestMasterKey_FromAProgram(t *testing.T) {
 	s.createDatabase(t, "Plain")
 	stop(t, s)
 	if _, err := os.Stat(filepath.Join(dir, "master.key")); err == nil {
-		t.Error("a master key was made beside the program's")
+		t.Error("a master key file was created although a program supplies the key")
 	}
 	s = startServer(t, dir, good, arguments)
 	wantSecret(t, s, "Secret")

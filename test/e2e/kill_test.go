@@ -104,7 +104,7 @@ func (h *history) writeUntilKilled(t *testing.T, s *server, loop, writes int) {
 	s.kill()
 	writers.Wait()
 	if got := acked.Load(); got < int64(writes) && !t.Failed() {
-		t.Errorf("loop %d: the server ended by itself after %d writes:\n%s", loop, got, s.text())
+		t.Errorf("loop %d: the server exited unexpectedly after %d writes:\n%s", loop, got, s.text())
 	}
 }
 
@@ -174,7 +174,7 @@ func (h *history) check(t *testing.T, s *server, loop int, chance *rand.Rand) {
 	}
 	for id, value := range h.inFlight {
 		if got, found := load(t, s, id); found && got != value {
-			t.Errorf("%s was not acknowledged and is there in half: got %q, want %q or nothing", id, got, value)
+			t.Errorf("%s was not acknowledged and is partly stored: got %q, want %q or nothing", id, got, value)
 		} else if found {
 			h.acked[id] = value // the write was applied, so it must persist from now on
 		}
@@ -214,7 +214,7 @@ func (h *history) checkPairs(t *testing.T, s *server) {
 		left, found := load(t, s, fmt.Sprintf("pairs/%d-left", w))
 		right, _ := load(t, s, fmt.Sprintf("pairs/%d-right", w))
 		if left != right {
-			t.Errorf("pair of writer %d: half of a batch is there: left %q, right %q", w, left, right)
+			t.Errorf("pair of writer %d: a batch is partly applied: left %q, right %q", w, left, right)
 		}
 		n, _ := strconv.Atoi(left)
 		if n < h.floor[w] || n > sent {

@@ -48,6 +48,6 @@ func TestCluster_HandsOverWhenItsLeaderStops(t *testing.T) {
 		}
 	}
 	if now[0] == before && now[1] == before { // one of them is the leader; the other may not know that yet
-		t.Errorf("after node %s has ended, all others still take it for the leader", before)
+		t.Errorf("after node %s has ended, all others still report it as the leader", before)
 	}
 }

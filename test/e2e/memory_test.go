@@ -64,7 +64,7 @@ func (s *server) putLarge(t *testing.T, clients, documents int) (peak int64) {
 func TestServer_GivesMemoryBackAfterAPeak(t *testing.T) {
 	s := startServer(t, t.TempDir(), "--Memory.GiveBackAfterIdleInSec=1")
 	if s.memory(t).Resident == 0 {
-		t.Skip("this system does not tell how much memory a process has")
+		t.Skip("this system does not report the memory of a process")
 	}
 	s.createDatabase(t, "Peak")
 	before := s.memory(t)

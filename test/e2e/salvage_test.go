@@ -94,7 +94,7 @@ func TestSalvage_GetsDocumentsOutOfAWreck(t *testing.T) {
 			}
 		}
 		if missing := len(want) - len(docs); missing < 0 || missing > lost {
-			t.Errorf("%s: %d of %d documents are missing, at most %d lay on what was destroyed", what, missing, len(want), lost)
+			t.Errorf("%s: %d of %d documents are missing, at most %d were on destroyed pages", what, missing, len(want), lost)
 		}
 	}
 	one := filepath.Join(out, "one")
@@ -137,7 +137,7 @@ func TestSalvage_RefusesWhatItCannotDo(t *testing.T) {
 	f := func(word string, args ...string) {
 		t.Helper()
 		if code, out := runToEnd(t, append([]string{"salvage"}, args...)...); code != 2 || !strings.Contains(out, word) {
-			t.Errorf("%s: got exit code %d, want 2 and a word about %q\n%s", args, code, word, out)
+			t.Errorf("%s: got exit code %d, want 2 and an error with %q\n%s", args, code, word, out)
 		}
 	}
 	dir := t.TempDir()

@@ -119,7 +119,7 @@ func startCommand(t *testing.T, cmd *exec.Cmd) *server {
 	t.Helper()
 	s := launch(t, cmd)
 	if s.url == "" {
-		t.Fatalf("the server ended with %d before it said its address:\n%s", s.cmd.ProcessState.ExitCode(), s.text())
+		t.Fatalf("the server exited with %d before it printed its address:\n%s", s.cmd.ProcessState.ExitCode(), s.text())
 	}
 	return s
 }
@@ -153,7 +153,7 @@ func launch(t *testing.T, cmd *exec.Cmd) *server {
 	case s.url = <-address:
 	case <-s.ended:
 	case <-time.After(startTime):
-		t.Fatalf("the server did not say its address:\n%s", s.text())
+		t.Fatalf("the server did not print its address:\n%s", s.text())
 	}
 	return s
 }
@@ -186,7 +186,7 @@ func (s *server) terminate(t *testing.T) int {
 	select {
 	case <-s.ended:
 	case <-time.After(stopTime):
-		t.Fatalf("the server did not end:\n%s", s.text())
+		t.Fatalf("the server did not exit:\n%s", s.text())
 	}
 	return s.cmd.ProcessState.ExitCode()
 }
@@ -202,7 +202,7 @@ type answer struct {
 func (a answer) decode(t *testing.T, to any) {
 	t.Helper()
 	if err := json.Unmarshal(a.body, to); err != nil {
-		t.Fatalf("answer %d is not the JSON expected: %v\n%s", a.status, err, a.body)
+		t.Fatalf("response with status %d is not the expected JSON: %v\n%s", a.status, err, a.body)
 	}
 }
 

@@ -39,11 +39,11 @@ func newThrottle(t *testing.T, dir string) throttle {
 		device: fmt.Sprintf("%d:%d", unix.Major(device), unix.Minor(device)),
 	}
 	if err := os.Mkdir(g.dir, 0o755); err != nil {
-		t.Skipf("no group of processes may be made here: %v", err)
+		t.Skipf("cannot create a cgroup: %v", err)
 	}
 	t.Cleanup(func() {
 		if err := os.Remove(g.dir); err != nil {
-			t.Errorf("remove the group of processes: %v", err)
+			t.Errorf("remove the cgroup: %v", err)
 		}
 	})
 	if err := g.limit(throttledBytes); err != nil {
@@ -76,7 +76,7 @@ func TestServer_AnswersAndWarnsWhileTheDiskIsSlow(t *testing.T) {
 	s.putBatch(t, 0, 0, cachedReads)
 	fast := timeOf(func() { s.put(t, "before", "x") })
 	if err := slow.add(s.cmd.Process.Pid); err != nil {
-		t.Skipf("a process may not be taken into a group here: %v", err)
+		t.Skipf("cannot move a process into the cgroup: %v", err)
 	}
 
 	lift := func() { _ = slow.limit(0) }
@@ -89,10 +89,10 @@ func TestServer_AnswersAndWarnsWhileTheDiskIsSlow(t *testing.T) {
 	lift()
 	took := <-written
 	if len(reads) == 0 || logged == 0 || hinted == 0 {
-		t.Fatalf("%d reads while the disk was slow; told after %v in the log and %v as a hint\n%s", len(reads), logged, hinted, tail(s.text()))
+		t.Fatalf("%d reads while the disk was slow; reported after %v in the log and %v as a hint\n%s", len(reads), logged, hinted, tail(s.text()))
 	}
 	slices.Sort(reads)
-	t.Logf("writes: %v before, %v on the slow disk; %d cached reads meanwhile, p50 %v, p99 %v; told after %v in the log, %v as a hint",
+	t.Logf("writes: %v before, %v on the slow disk; %d cached reads meanwhile, p50 %v, p99 %v; reported after %v in the log, %v as a hint",
 		fast, took, len(reads), reads[len(reads)/2], reads[len(reads)*99/100], logged, hinted)
 	s.kill()
 	s = startServer(t, dir)
@@ -125,7 +125,7 @@ func (s *server) readWhileSlow(t *testing.T, stall time.Time, written chan time.
 			hinted = time.Since(stall)
 		}
 		if len(written) > 0 {
-			t.Error("the write ended before the server told of the slow disk")
+			t.Error("the write finished before the server reported the slow disk")
 			return reads, logged, hinted
 		}
 	}

@@ -71,7 +71,7 @@ func runWithin(t *testing.T, limit int64, dir string, args ...string) (peak int6
 	}
 	usage, ok := cmd.ProcessState.SysUsage().(*syscall.Rusage)
 	if !ok {
-		t.Fatal("the system does not say how much memory it was")
+		t.Fatal("the system does not report resource usage")
 	}
 	return int64(usage.Maxrss) << 10 //nolint:unconvert // it is 32 bits wide in 32-bit programs
 }

@@ -31,7 +31,7 @@ func wantRefusal(t *testing.T, args []string, words ...string) {
 		}
 	}
 	if strings.Contains(out, "Server available on") || strings.Contains(out, "goroutine 1") {
-		t.Errorf("%s: got started, or a panic:\n%s", args, out)
+		t.Errorf("%s: the server started or panicked:\n%s", args, out)
 	}
 }
 

@@ -17,7 +17,7 @@ func build32(t *testing.T) string {
 		t.Skip("runs the real binary")
 	}
 	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
-		t.Skipf("a program for 386 does not run on %s/%s for sure", runtime.GOOS, runtime.GOARCH)
+		t.Skipf("a program for 386 may not run on %s/%s", runtime.GOOS, runtime.GOARCH)
 	}
 	bin := filepath.Join(t.TempDir(), "rookery")
 	build := exec.Command("go", "build", "-o", bin, "github.com/rookerydb/rookery/cmd/rookery")

@@ -191,5 +191,5 @@ func TestElasticsearch_ThroughNodesThatFail(t *testing.T) {
 	owner := sqlTaskOwner(t, c)
 	c.Kill(owner)
 	must(t, c.Do(t.Context(), (owner+1)%nodes.Count, "POST bulk_docs", nodes.Batch(sqlOrderPut("orders/1", 0, 4), nodes.Object{"Type": "DELETE", "Id": "orders/2"}), nil))
-	outside.Await(t, "another node goes on", func() error { return x.has("orders/1=4") })
+	outside.Await(t, "another node takes over", func() error { return x.has("orders/1=4") })
 }

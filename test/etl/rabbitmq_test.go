@@ -60,7 +60,7 @@ func rabbitChannel(t *testing.T) (ch *amqp.Channel, address string) {
 	needServers(t)
 	address = rabbitServer.Address(t)
 	var conn *amqp.Connection
-	outside.Await(t, "RabbitMQ answers", func() (err error) {
+	outside.Await(t, "RabbitMQ responds", func() (err error) {
 		conn, err = amqp.DialConfig("amqp://all:hunter2@"+address, amqp.Config{Dial: func(network, to string) (net.Conn, error) { return outside.OnlyHere().Dial(t.Context(), network, to) }})
 		return err
 	})

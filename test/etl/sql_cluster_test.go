@@ -169,7 +169,7 @@ func sqlCompare(ctx context.Context, c *nodes.Cluster, db *sqlDatabase) error {
 			for i < min(len(got), len(want)) && got[i] == want[i] {
 				i++
 			}
-			return fmt.Errorf("%d rows, and node %s wants %d; they part at %q and %q", len(got), nodes.Tag(node), len(want), got[i:min(i+3, len(got))], want[i:min(i+3, len(want))])
+			return fmt.Errorf("%d rows, and node %s wants %d; they first differ at %q and %q", len(got), nodes.Tag(node), len(want), got[i:min(i+3, len(got))], want[i:min(i+3, len(want))])
 		}
 	}
 	return nil

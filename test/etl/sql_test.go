@@ -138,7 +138,7 @@ func TestSQL_LoadsOnceWhereverAConnectionIsCut(t *testing.T) {
 		turns, _ := db.proxy.Next(outside.Cut{After: s.commit})
 		sqlWantWait(t, a.send("1", sqlOrder(t, "o/1", 1)), "commit")
 		if got := a.begin(); got != "1" {
-			t.Fatalf("after a commit whose answer was lost, the position is %q", got)
+			t.Fatalf("after a commit whose response was lost, the position is %q", got)
 		}
 		want := []string{"0", "1"}
 		for turn := range turns {
@@ -193,7 +193,7 @@ func TestSQL_WaitsForWhatIsNoDocumentsFault(t *testing.T) {
 		})
 		db.run(s.either("BEGIN; LOCK TABLE log", "LOCK TABLES log WRITE"))
 		if err := send(t, hasty, load.Checkpoint{Term: 1, Number: 1}, order); !errors.As(err, new(*load.BusyError)) {
-			t.Errorf("behind a lock: %v", err)
+			t.Errorf("blocked by a lock: %v", err)
 		}
 		db.run(s.either("ROLLBACK", "UNLOCK TABLES"))
 		if a.begin() != "1" {

@@ -152,7 +152,7 @@ func (c *nodes) keepWriting() (stop func() int) {
 			}
 			s := store.Session()
 			if err := errors.Join(s.Store(c.t.Context(), &account{}, fmt.Sprint("accounts/", n+1)), s.SaveChanges(c.t.Context())); err != nil {
-				c.t.Errorf("a client has noticed: %v", err)
+				c.t.Errorf("a client's save failed: %v", err)
 			}
 		}
 	}()

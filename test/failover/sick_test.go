@@ -105,7 +105,7 @@ func TestHangingDisk_OfTheLeaderEndsItsLeadWithinTwoSeconds(t *testing.T) {
 				c.wantReason("c", reason)
 				must(t, c.decide(leader, time.Second))
 				if got := c.ask("a", "GET", "/cluster/topology", ""); strings.Contains(got, `"Leader":"A"`) {
-					t.Errorf("the sick node says %s", got)
+					t.Errorf("the stalled node reports %s", got)
 				}
 				for range 3 {
 					ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
@@ -113,7 +113,7 @@ func TestHangingDisk_OfTheLeaderEndsItsLeadWithinTwoSeconds(t *testing.T) {
 					_ = c.machines["a"].Cluster().Campaign(ctx) // times out if the Raft log is stalled
 					cancel()
 					if <-time.After(time.Second); strings.Contains(c.leaders(), "a") {
-						t.Fatal("the sick node leads again")
+						t.Fatal("the stalled node is the leader again")
 					}
 				}
 				heal()
@@ -142,7 +142,7 @@ func TestHangingDisks_OfAllNodesLeaveALeader(t *testing.T) {
 		term := c.leadership("a").Term
 		<-time.After(10 * time.Second)
 		if got := c.leadership("a"); got.Role != raft.Leader || got.Term != term {
-			t.Errorf("got %+v, want A to lead on in term %d", got, term)
+			t.Errorf("got %+v, want A to remain the leader in term %d", got, term)
 		}
 		must(t, c.decide("b", time.Second))
 		c.isolate("a")
@@ -222,7 +222,7 @@ func TestFlapping_CausesNoElection(t *testing.T) {
 		})
 	}
 	f("cut off", func(c *nodes) func() { c.links.Cut("c"); return c.links.HealAll })
-	f("deaf", func(c *nodes) func() { c.links.CutLink("", "c"); return c.links.HealAll })
+	f("receives nothing", func(c *nodes) func() { c.links.CutLink("", "c"); return c.links.HealAll })
 	f("cut from the leader", func(c *nodes) func() { c.links.CutLink("a", "c"); c.links.CutLink("c", "a"); return c.links.HealAll })
 	f("restarted", func(c *nodes) func() { c.machines["c"].stop(); return func() { c.start("c") } })
 }

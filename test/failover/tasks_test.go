@@ -169,7 +169,7 @@ func TestTask_OnASingleNode(t *testing.T) {
 		expire(3)
 		expire(4)
 		if s.Cluster().State().Index != full {
-			t.Error("the log has had room")
+			t.Error("the Raft log grew although its disk was full")
 		}
 		c.machines["a"].faults.Fail(func(errorfs.Op) error { return nil })
 		<-time.After(10 * time.Second)

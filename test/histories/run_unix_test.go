@@ -142,7 +142,7 @@ func (r *run) inflict(f nodes.Fault, random *rand.Rand) {
 // loseNode kills a node permanently. It isolates the node first, so that any write that the node
 // acknowledges on its own is lost with it.
 func (r *run) lose(node int) {
-	r.note("isolate " + nodes.Tag(node) + ", then lose it for good")
+	r.note("isolate " + nodes.Tag(node) + ", then lose it permanently")
 	r.Cut(nodes.Between(node, nodes.Any, nodes.Everything)...)
 	<-time.After(2 * time.Second)
 	r.awaitProgress()

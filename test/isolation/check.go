@@ -45,7 +45,7 @@ type edge struct {
 type edgeKind string
 
 const (
-	writeWrite edgeKind = "was written over by"
+	writeWrite edgeKind = "was overwritten by"
 	writeRead  edgeKind = "was read by"
 	readWrite  edgeKind = "did not see" // anti-dependency: the version that was read was overwritten later
 	inTime     edgeKind = "ended before"

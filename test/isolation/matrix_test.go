@@ -210,7 +210,7 @@ func TestMatrix_ManyClients(t *testing.T) {
 			}
 			t.Logf("%d transactions, %d of them aborted", len(w.history), aborted)
 			if aborted > len(w.history)*9/10 {
-				t.Error("hardly anything was saved, so that nothing was shown")
+				t.Error("too few transactions committed to prove anything")
 			}
 		})
 	}

@@ -213,6 +213,6 @@ func (tx *transaction) commit() bool {
 
 func (tx *transaction) mustCommit() {
 	if !tx.commit() {
-		tx.t.Fatal("a transaction without a rival was refused")
+		tx.t.Fatal("a transaction without a conflict was refused")
 	}
 }

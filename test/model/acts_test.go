@@ -162,7 +162,7 @@ func (a *author) delete() act {
 	cmd := &database.Delete{ID: strings.ToUpper(id)}
 	return act{what: "delete " + id, cmd: cmd, apply: func(e *estate) error {
 		if existed := e.delete(id); existed != cmd.Out.Existed {
-			return fmt.Errorf("it answered %+v", cmd.Out)
+			return fmt.Errorf("got result %+v", cmd.Out)
 		}
 		return nil
 	}}
@@ -189,7 +189,7 @@ func (a *author) deletePrefix() act {
 // documents.
 func (a *author) forget() act {
 	cmd := &database.Forget{Upto: bundle.UptoEtag(math.MaxInt64), Most: math.MaxInt}
-	return act{what: "forget what was deleted", cmd: cmd, apply: func(e *estate) error {
+	return act{what: "purge tombstones", cmd: cmd, apply: func(e *estate) error {
 		if n := len(e.tombstones); n != cmd.Out.Tombstones {
 			return fmt.Errorf("%d tombstones were removed, not %d", cmd.Out.Tombstones, n)
 		}
@@ -240,7 +240,7 @@ func (a *author) decided() act {
 		}
 		cmd.Writes = append(cmd.Writes, w)
 	}
-	return act{what: fmt.Sprint("decision ", index), cmd: cmd, apply: func(e *estate) error {
+	return act{what: fmt.Sprint("cluster transaction ", index), cmd: cmd, apply: func(e *estate) error {
 		if index <= e.decision {
 			return nil
 		}
@@ -376,7 +376,7 @@ func (a *author) count() act {
 			apply(d.counters, op)
 			total, ok := d.counters[op.Name]
 			if out := cmd.Out.Outcomes[i]; out.Exists != ok || ok && out.Total != total {
-				return fmt.Errorf("%+v was answered %+v, want %d", op, out, total)
+				return fmt.Errorf("%+v: got %+v, want %d", op, out, total)
 			}
 		}
 		if before != strings.Join(sorted(d.counters), ",") {

@@ -57,7 +57,7 @@ func (a *author) hear() act {
 		v.Data = putCommand(one.id, one.text, docstore.Any()).In.Data
 	}
 	cmd := &database.AddConflict{In: v}
-	return act{what: fmt.Sprintf("hear of %s, deleted %v, from %s", one.id, v.Deleted, v.ChangeVector), cmd: cmd, apply: func(e *estate) error {
+	return act{what: fmt.Sprintf("remote write of %s, deleted %v, from %s", one.id, v.Deleted, v.ChangeVector), cmd: cmd, apply: func(e *estate) error {
 		if added := e.hear(one); added != cmd.Added {
 			return fmt.Errorf("it was added: %v, want %v", cmd.Added, added)
 		}

@@ -31,10 +31,10 @@ func (l *landlord) move() {
 	// deletes reach the rollup series with the next pass, and a dump does not carry them
 	l.pass()
 	for _, key := range sorted(l.want.conflicts) { // an import would give the versions new change vectors
-		l.must("decide", l.db.Do(context.Background(), &database.Delete{ID: key}))
+		l.must("resolve a conflict", l.db.Do(context.Background(), &database.Delete{ID: key}))
 		l.want.delete(key)
 	}
-	l.acts = append(l.acts, "move")
+	l.acts = append(l.acts, "migrate")
 	old := l.db
 	l.moves++
 	l.options.FS, l.options.DatabaseID = memfs.New(memfs.WithoutCrashes()), fmt.Sprintf("%022d", l.moves)

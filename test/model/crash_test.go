@@ -105,7 +105,7 @@ func (c *chronicle) recover(t *testing.T, op int, mode memfs.CrashMode, random *
 		}
 		at := slices.Index(c.texts[answered:begun+1], found)
 		if at < 0 {
-			t.Fatalf("%s: %d states are allowed; found another one (-found +answered):\n%s", name, begun+1-answered, clip(cmp.Diff(found, c.texts[answered])))
+			t.Fatalf("%s: %d states are allowed; found another one (-found +acknowledged):\n%s", name, begun+1-answered, clip(cmp.Diff(found, c.texts[answered])))
 		}
 		l.want = c.states[answered+at]
 		wantNoProblems(t, name, l.db, tx)

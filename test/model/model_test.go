@@ -112,7 +112,7 @@ func (l *landlord) settle(a act, err error) {
 			l.must(a.what, err)
 		}
 	case wanted != nil || err != nil:
-		l.must(a.what, fmt.Errorf("answered %w, but: %w", err, wanted))
+		l.must(a.what, fmt.Errorf("got %w, but the model says: %w", err, wanted))
 	default:
 		l.want = after
 	}

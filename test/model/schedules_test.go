@@ -47,7 +47,7 @@ func dateOf(text string, on docstore.Schedule) string {
 // applySchedule draws one batch of an expiration or refresh job.
 func (a *author) meet() act {
 	cmd := &database.MeetSchedule{On: pick(a, docstore.Expiration, docstore.Refresh), Now: a.now, Most: pick(a, 1, 2, 256)}
-	return act{what: fmt.Sprintf("meet %s at %s, at most %d", scheduleKeys[cmd.On], cmd.Now, cmd.Most), cmd: cmd, apply: func(e *estate) error {
+	return act{what: fmt.Sprintf("apply %s at %s, at most %d", scheduleKeys[cmd.On], cmd.Now, cmd.Most), cmd: cmd, apply: func(e *estate) error {
 		if n := e.meet(cmd.On, cmd.Now, cmd.Most); n != cmd.Done {
 			return fmt.Errorf("it was done for %d documents, not %d", cmd.Done, n)
 		}
@@ -88,9 +88,9 @@ func (l *landlord) pass() {
 	for _, on := range []docstore.Schedule{docstore.Refresh, docstore.Expiration} {
 		want := int64(l.want.meet(on, l.author.now, len(l.want.documents)))
 		got, err := expiry.Apply(context.Background(), l.db, on, l.author.now, 0)
-		l.must("meet a schedule", err)
+		l.must("apply a schedule", err)
 		if got != want {
-			l.must("meet a schedule", fmt.Errorf("%s was met for %d documents, want %d", scheduleKeys[on], got, want))
+			l.must("apply a schedule", fmt.Errorf("%s was applied to %d documents, want %d", scheduleKeys[on], got, want))
 		}
 	}
 	l.rollUpAll()

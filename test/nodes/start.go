@@ -74,7 +74,7 @@ func (c *Cluster) tryProcess(m *machine) *instance {
 			}
 		}
 		if err := cmd.Wait(); wanted.Load() {
-			c.t.Errorf("a node has ended by itself (%v): see %s", err, m.log.Name())
+			c.t.Errorf("a node exited unexpectedly (%v): see %s", err, m.log.Name())
 		}
 	}()
 	in.process, in.kill = cmd.Process, func() {

@@ -162,7 +162,7 @@ func Await(t *testing.T, what string, try func() error) {
 		select {
 		case <-time.After(20 * time.Millisecond):
 		case <-limit:
-			t.Fatalf("waited in vain until %s: %v", what, err)
+			t.Fatalf("timed out waiting until %s: %v", what, err)
 		}
 	}
 }

@@ -57,7 +57,7 @@ func (s service) start(t *testing.T, wrapper ...string) (stop func()) {
 	must(t, manager.SetDeadline(time.Now().Add(time.Minute)))
 	message, err := io.ReadAll(io.LimitReader(manager.(*net.UnixConn), int64(len("READY=1"))))
 	if err != nil || string(message) != "READY=1" {
-		t.Fatalf("systemd was told %q, %v", message, err)
+		t.Fatalf("the notification to systemd is %q, %v", message, err)
 	}
 	return stop
 }

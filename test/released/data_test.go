@@ -52,14 +52,14 @@ func compareAnswers(t *testing.T, binary, dir string, wants []answer) {
 		}
 		t.Errorf("%.300s\n\t%s", want.Ask, d)
 		if different++; different == differencesMax {
-			t.Errorf("%d of the first %d answers differ; %d more are not asked for", different, i+1, len(wants)-i-1)
+			t.Errorf("%d of the first %d responses differ; skipping the remaining %d", different, i+1, len(wants)-i-1)
 			break
 		}
 	}
 	must(t, s.stop())
 	if different > 0 {
 		log := s.output.String()
-		t.Logf("the server logged at last:\n%s", log[max(0, len(log)-2000):])
+		t.Logf("the end of the server's log:\n%s", log[max(0, len(log)-2000):])
 	}
 	if out, err := exec.Command(binary, "check", dir).CombinedOutput(); err != nil {
 		t.Errorf("rookery check finds the data damaged: %v\n%.1000s", err, out)

@@ -197,7 +197,7 @@ func TestObjection_SeveralConnectionsApplyEachChangeOnce(t *testing.T) {
 	sink.awaitConnected(2, "second", hub.PublicURLs()[1])
 	var told struct{ OngoingTasks []any }
 	if must(t, hub.Do(t.Context(), 2, "GET tasks/pull-replication/hub?name=stores", nil, &told)); len(told.OngoingTasks) != 2 {
-		t.Errorf("node C tells of the sinks %v", told.OngoingTasks)
+		t.Errorf("node C reports the sinks %v", told.OngoingTasks)
 	}
 	hub.do(0, "PUT docs?id=sum", nodes.Object{"Value": 1})
 	for node := range nodes.Count {

@@ -92,7 +92,7 @@ func TestRun_SavesWhatIsSoundOfBelongings(t *testing.T) {
 		for _, facts := range []salvagetest.Facts{copied, deleted} {
 			for fact := range facts {
 				if _, known := e.Known[fact]; !known {
-					t.Errorf("it was never true that: %.300s", fact)
+					t.Errorf("recovered a fact that was never true: %.300s", fact)
 				}
 			}
 		}
@@ -111,10 +111,10 @@ func TestRun_SavesWhatIsSoundOfBelongings(t *testing.T) {
 		}
 	}
 	if whole == 0 {
-		t.Error("no document was whole: the test shows less than it should")
+		t.Error("no document was intact: the test is too weak")
 	}
 	if kind := unseen(); kind != "" {
-		t.Errorf("%s: %d were saved and %d lost: the test shows less than it should", kind, saved[kind], lost[kind])
+		t.Errorf("%s: %d were saved and %d lost: the test is too weak", kind, saved[kind], lost[kind])
 	}
 }
 
@@ -133,7 +133,7 @@ func wantNoneResurrected(t testing.TB, e *salvagetest.Estate, copied salvagetest
 	maps.DeleteFunc(whole, func(_ string, sound bool) bool { return !sound })
 	for fact := range copied {
 		if id, ok := salvagetest.DocumentOf(fact); ok && whole[id] && e.Now[fact] == nil && !strings.Contains(fact, ", 0 bytes, ") {
-			t.Errorf("%q is whole, and it is not true any more that: %.300s", id, fact)
+			t.Errorf("%q is intact, but has an obsolete fact: %.300s", id, fact)
 		}
 	}
 	return len(whole)

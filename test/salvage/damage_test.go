@@ -107,7 +107,7 @@ func TestRun_NeedsNothingButRows(t *testing.T) {
 			t.Errorf("%d pages were destroyed, the report counts %d", destroyed, got.report.Pages.Damaged)
 		}
 		if got.report.Rows.Uncertain == 0 {
-			t.Error("the report is certain of documents although nothing tells which pages are in use")
+			t.Error("no document is reported as uncertain, although page usage is unknown")
 		}
 		if t.Failed() {
 			t.Fatalf("seed %d", seed)
@@ -251,7 +251,7 @@ func TestRun_KeepsWhatCameBeforeAGap(t *testing.T) {
 		got := run(t, d.Disk)
 		got.wantNothingInvented(t, d)
 		if all := strings.Join(got.report.Journals.Problems, "\n"); !strings.Contains(all, "are missing") {
-			t.Errorf("got %q, want a word about missing transactions", all)
+			t.Errorf("got %q, want a problem about missing transactions", all)
 		}
 		before := 0
 		for id, live := range d.Live {
@@ -319,7 +319,7 @@ func TestRun_NoticesThatTheEndIsMissing(t *testing.T) {
 	removeJournals(t, d.Disk)
 	got := run(t, d.Disk)
 	if all := strings.Join(got.report.Journals.Problems, "\n"); !strings.Contains(all, "the end is missing") {
-		t.Errorf("got %q, want a word about the end", all)
+		t.Errorf("got %q, want a problem about the missing end", all)
 	}
 	got.wantAll(t, d)
 }
@@ -399,6 +399,6 @@ func TestRun_FindsDeletedDocuments(t *testing.T) {
 		}
 	}
 	if found == 0 {
-		t.Error("of no deleted document anything was found")
+		t.Error("no deleted document was found")
 	}
 }

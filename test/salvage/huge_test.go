@@ -101,6 +101,6 @@ func wantTexts(t *testing.T, name string, want map[uint64]bool) {
 		}
 	}
 	if len(want) > 0 {
-		t.Errorf("%d of the texts are not there as they were", len(want))
+		t.Errorf("%d texts are missing or changed", len(want))
 	}
 }

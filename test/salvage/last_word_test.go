@@ -90,7 +90,7 @@ func wantBelongings(t *testing.T, what string, rows [][]byte, lost string, want 
 		reasons = append(reasons, d.ID+": "+d.Reason)
 	}
 	if all := strings.Join(reasons, "\n"); lost == "" && all != "" || !strings.Contains(all, lost) {
-		t.Errorf("the report tells of %q, want %q", all, lost)
+		t.Errorf("the report lists %q, want %q", all, lost)
 	}
 }
 

@@ -223,6 +223,6 @@ func TestRun_TellsProgress(t *testing.T) {
 		}
 	})
 	if last <= 0 {
-		t.Error("no progress was told")
+		t.Error("no progress was reported")
 	}
 }

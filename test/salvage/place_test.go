@@ -119,7 +119,7 @@ func TestRun_ListsOutdatedPages(t *testing.T) {
 	other := func(tx uint64) change { return newPage(onePage(40, page.Leaf, tx, 0)) }
 	unprovable := change{tx: 6, payload: journal.AppendPage(nil, 10, 1234, make([]byte, 4*page.SizeBytes), make([]byte, 4*page.SizeBytes))}
 	f("no gap", 0, a(), other(6))
-	f("a gap behind", 4, a(), other(9)) // transactions 6 to 8 may have changed it
+	f("a gap after", 4, a(), other(9)) // transactions 6 to 8 may have changed it
 	f("a gap before", 0, other(2), a(), other(6))
-	f("a change that cannot be proven", 4, a(), unprovable)
+	f("a change that cannot be verified", 4, a(), unprovable)
 }

@@ -28,7 +28,7 @@ func TestRun_CountsUnknownKinds(t *testing.T) {
 		t.Errorf("unknown kinds: got %+v", unknown)
 	}
 	if got.report.Rows.Belongings["attachments"].Count != 1 {
-		t.Errorf("what belongs to documents: got %+v", got.report.Rows.Belongings)
+		t.Errorf("extensions: got %+v", got.report.Rows.Belongings)
 	}
 	if len(got.documents) != 1 || len(got.deleted) > 0 || got.report.Damage() {
 		t.Errorf("got %v and %v, damage %v", got.documents, got.deleted, got.report.Damage())

@@ -26,7 +26,7 @@ func (w *world) check(size int) {
 	ctx, cancel := context.WithTimeout(w.t.Context(), 10*time.Second)
 	defer cancel()
 	if _, err := l.Propose(ctx, "", state.PutSettings{Name: dbName, Settings: []byte("{}")}); err != nil {
-		w.t.Errorf("the cluster decides nothing: %v", err)
+		w.t.Errorf("the cluster cannot commit a command: %v", err)
 	}
 	w.checkDecisions()
 	w.checkRegisters(ctx, l)
@@ -35,7 +35,7 @@ func (w *world) check(size int) {
 // checkData waits until all replicas are equal, and compares one of them with the model. It returns
 // the process of that replica.
 func (w *world) checkData(size int) *life {
-	w.until("all members have the same", agreeWithin, func() string {
+	w.until("all replicas have converged", agreeWithin, func() string {
 		if why := w.difference(size); why != "" {
 			return why
 		}
@@ -46,7 +46,7 @@ func (w *world) checkData(size int) *life {
 		}
 		return ""
 	})
-	w.note("all have the same")
+	w.note("all replicas have converged")
 	holders := w.holders(size)
 	l := holders[int(w.seed)%len(holders)].now()
 	db := l.db(w.t.Context())
@@ -87,7 +87,7 @@ func (w *world) difference(size int) string {
 		}
 		db := l.db(w.t.Context())
 		if db == nil {
-			return n.address + " has the database not open"
+			return n.address + " has not opened the database"
 		}
 		text, now := w.contents(l), stateOf(l)
 		if i == 0 {
@@ -228,9 +228,9 @@ func (w *world) checkFacts(r reader) {
 		case ok && value != f.value:
 			w.t.Errorf("%s is %.50q, want %.50q", key, value, f.value)
 		case ok && f.gone:
-			w.t.Errorf("%s was deleted, and is back", key)
+			w.t.Errorf("%s was deleted, and has reappeared", key)
 		case !ok && f.known && !f.doomed:
-			w.t.Errorf("%s was confirmed, and is lost", key)
+			w.t.Errorf("%s was acknowledged, and is lost", key)
 		}
 	}
 	for _, key := range sortedKeys(w.model.sums) {
@@ -296,7 +296,7 @@ func (w *world) checkDecisions() {
 	for _, name := range sortedKeys(w.model.given) {
 		for number, times := range w.model.given[name] {
 			if times > 1 {
-				w.t.Errorf("%s has given number %d to %d clients", name, number, times)
+				w.t.Errorf("%s has issued the value %d to %d clients", name, number, times)
 			}
 		}
 	}

@@ -16,7 +16,7 @@ var decisionActs = []act{
 	{"read registers", 4, readRegisters},
 	{"swap registers", 12, swapRegisters},
 	{"write value", 12, writeValue},
-	{"take number", 8, takeNumber},
+	{"next identity", 8, takeNumber},
 	{"maintain", 4, maintain},
 	{"transaction", 3, transact},
 	{"administer", 24, administer},

@@ -58,7 +58,7 @@ func TestETLFailoverSeed(t *testing.T) {
 		for range 10 {
 			w.loseExporter()
 		}
-		w.until("all members have the same", agreeWithin, func() string { return w.difference(3) })
+		w.until("all replicas have converged", agreeWithin, func() string { return w.difference(3) })
 		w.checkExport(w.nodes[0].now())
 		seen := map[string]bool{}
 		for _, d := range w.exported.Record().Deliveries {
@@ -151,7 +151,7 @@ func (w *world) checkExport(l *life) {
 		})
 		pause(100 * time.Millisecond)
 	}
-	w.until("the destination has all", agreeWithin, func() string { return w.notExported(l) })
+	w.until("the destination has all orders", agreeWithin, func() string { return w.notExported(l) })
 	pause(loadtest.LateBy) // late commits must change nothing
 	if why, complaints := w.notExported(l), w.exported.Record().Complaints; why != "" || len(complaints) > 0 {
 		w.t.Errorf("in the end: %s %q", why, complaints)
@@ -161,7 +161,7 @@ func (w *world) checkExport(l *life) {
 func (w *world) notExported(l *life) string {
 	db, latest := l.db(w.t.Context()), w.exported.Record().Latest("all")
 	if db == nil {
-		return l.node.address + " has the database not open"
+		return l.node.address + " has not opened the database"
 	}
 	if err := db.View(func(tx *storage.ReadTx) error {
 		for doc, err := range db.Store().InCollection(tx, "Orders", 0) {

@@ -53,8 +53,8 @@ func TestFailoverSeed(t *testing.T) {
 		for range failoversPerSeed {
 			w.t.Logf("gap: %v", w.failOver(c))
 		}
-		w.until("all members have the same", agreeWithin, func() string { return w.difference(3) })
-		w.until("the workers have all", agreeWithin, func() string { return c.missed(w.nodes[0].now(), "Orders") })
+		w.until("all replicas have converged", agreeWithin, func() string { return w.difference(3) })
+		w.until("the workers have all documents", agreeWithin, func() string { return c.missed(w.nodes[0].now(), "Orders") })
 		c.stop()
 		w.t.Logf("delivered: %d %d", c.items, c.repeats)
 	})

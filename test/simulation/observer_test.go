@@ -70,7 +70,7 @@ func (w *world) holders(size int) (list []*node) {
 // replication factor, and no other replicas.
 func (w *world) checkGroups() {
 	l := w.nodes[0].now()
-	w.until("the observer has made all groups whole", regroupWithin, func() string {
+	w.until("the observer has repaired all groups", regroupWithin, func() string {
 		ctx, cancel := context.WithTimeout(w.t.Context(), time.Second)
 		defer cancel()
 		if err := l.Cluster().Barrier(ctx); err != nil {

@@ -111,7 +111,7 @@ type client struct {
 	final  bool   // this client reads after all others have finished
 }
 
-var errPowerless = errors.New("the node has lost its power meanwhile")
+var errPowerless = errors.New("the node lost power during the request")
 
 // outcome returns err, or errNodeDied if the process has died meanwhile. A real client would never
 // have received a response that a node produces after its death.
@@ -168,7 +168,7 @@ func (f *trouble) soon(most time.Duration) time.Duration {
 
 var faults = []fault{
 	{"power cut", func(f *trouble) { f.restart(f.n, true) }},
-	{"power cut of all", func(f *trouble) {
+	{"power cut of all nodes", func(f *trouble) {
 		for _, n := range f.w.nodes {
 			f.w.clients.Go(func() { f.restart(n, true) })
 		}
@@ -213,7 +213,7 @@ var faults = []fault{
 		<-f.n.turn
 		f.restart(f.n, false)
 	}},
-	{"other leader", func(f *trouble) {
+	{"leadership transfer", func(f *trouble) {
 		if l := f.n.now(); l != nil && l.Server != nil {
 			ctx, cancel := context.WithTimeout(f.w.t.Context(), time.Second)
 			defer cancel()
@@ -294,7 +294,7 @@ func (w *world) heal() {
 			n.start()
 		}
 	}
-	w.note("all is well")
+	w.note("all faults have ended")
 }
 
 func (m *model) failDisk(n *node) {

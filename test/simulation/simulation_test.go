@@ -22,10 +22,10 @@ import (
 )
 
 var (
-	seedFlag  = flag.Uint64("seed", 0, "run this seed alone, here")
+	seedFlag  = flag.Uint64("seed", 0, "run only this seed, in this process")
 	seedsFlag = flag.Int("seeds", 0, "how many seeds to run")
-	firstFlag = flag.Uint64("first", 1, "the first of them")
-	tellFlag  = flag.Bool("tell", false, "with -seed, tell all that happens")
+	firstFlag = flag.Uint64("first", 1, "the first seed to run")
+	tellFlag  = flag.Bool("tell", false, "with -seed, print the full trace")
 	skipFlag  = flag.String("skip-stages", "", "the stages to leave out, of restore, rollback and recovery, with commas")
 )
 
@@ -170,7 +170,7 @@ func TestSimulation(t *testing.T) {
 	if seeds >= enoughSeeds && !t.Failed() {
 		for _, part := range wantedParts() {
 			if !parts[part] {
-				t.Errorf("no seed has %s: give clients something that leads to it", part)
+				t.Errorf("no seed covers %s: add a client action that causes it", part)
 			}
 		}
 	}

@@ -73,7 +73,7 @@ func (w *world) subscribe() *consumer {
 // deletes.
 func (w *world) checkSubscription(c *consumer, size int) {
 	l := w.holders(size)[0].now()
-	w.until("the workers have all", agreeWithin, func() string {
+	w.until("the workers have all documents", agreeWithin, func() string {
 		change := subscriptions.Change{Ref: taskconfig.Ref{Name: checked}, Define: unchanged, Disabled: new(false)}
 		if _, err := l.Subscriptions().Update(w.t.Context(), "", dbName, change, false); err != nil {
 			return err.Error()
@@ -112,7 +112,7 @@ func (w *world) heldInVain(l *life) string {
 		}
 	}
 	if slices.Sort(want); !slices.Equal(got, want) {
-		return fmt.Sprintf("they stay for %q, want %q", got, want)
+		return fmt.Sprintf("tombstones are held for %q, want %q", got, want)
 	}
 	return ""
 }

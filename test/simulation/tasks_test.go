@@ -58,14 +58,14 @@ func (w *world) taskProblem(size int, name string) string {
 	for _, n := range w.holders(size) {
 		l := n.now()
 		if l.db(w.t.Context()) == nil {
-			return n.address + " has the database not open"
+			return n.address + " has not opened the database"
 		}
 		t, err := l.Task(dbName, name)
 		if err == nil && t.Task.Paused {
 			_, err = l.ChangeTask(w.t.Context(), "", dbName, name, server.TaskChange{Paused: new(false)})
 		}
 		if err != nil || t.State != job.Active || name == "Expiration" && (t.Lag == nil || t.Lag.Items > 0) {
-			return fmt.Sprintf("%s tells %s on %+v with the lag %+v, %v", n.address, t.State, t.Owner, t.Lag, err)
+			return fmt.Sprintf("%s reports %s on %+v with the lag %+v, %v", n.address, t.State, t.Owner, t.Lag, err)
 		}
 		owners = append(owners, t.Owner.Tag)
 		jobs, _ := l.Jobs(w.t.Context(), dbName)

@@ -211,7 +211,7 @@ func (w *world) knownEverywhere() (all changevector.Vector) {
 func (c *consumer) missed(l *life, collection string) (why string) {
 	db := l.db(c.w.t.Context())
 	if db == nil {
-		return l.node.address + " has the database not open"
+		return l.node.address + " has not opened the database"
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -314,7 +314,7 @@ func (w *world) until(what string, limit time.Duration, missing func() string) {
 			return
 		}
 		if time.Now().After(end) {
-			w.t.Fatalf("%snot after %v: %s: %s", w.stagePrefix(), limit, what, why)
+			w.t.Fatalf("%stimed out after %v waiting until %s: %s", w.stagePrefix(), limit, what, why)
 		}
 		pause(100 * time.Millisecond)
 	}
@@ -407,7 +407,7 @@ func (g *log) note(w *world, l *life, d cluster.Decision) {
 	}
 	g.at[d.Index] = text
 	if before, ok := g.tickets[d.Ticket]; ok && before != d.Index {
-		w.t.Errorf("one %s has acted at entry %d and at %d", d.Command.Type(), before, d.Index)
+		w.t.Errorf("one %s was applied at entry %d and at %d", d.Command.Type(), before, d.Index)
 	}
 	g.tickets[d.Ticket] = d.Index
 	if d.Err == nil {
@@ -423,4 +423,4 @@ func (g *log) forget() {
 	clear(g.tickets)
 }
 
-var errSkipped = errors.New("there is nothing to do it with")
+var errSkipped = errors.New("skipped: the action does not apply")

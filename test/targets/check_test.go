@@ -29,7 +29,7 @@ func await(t *testing.T, what string, isTrue func() bool) {
 		select {
 		case <-time.After(20 * time.Millisecond):
 		case <-limit:
-			t.Fatalf("waited in vain until %s", what)
+			t.Fatalf("timed out waiting until %s", what)
 		}
 	}
 }

@@ -113,7 +113,7 @@ func newBucketWith(t *testing.T, address string, o minio.MakeBucketOptions) targ
 	t.Helper()
 	name, client := newName(), s3Client(t, address)
 	// MinIO listens before it is ready
-	await(t, "MinIO makes a bucket", func() bool { return client.MakeBucket(t.Context(), name, o) == nil })
+	await(t, "MinIO creates a bucket", func() bool { return client.MakeBucket(t.Context(), name, o) == nil })
 	return target.Destination{S3: &target.S3Settings{
 		CustomServerURL: "http://" + address, BucketName: name, RemoteFolderName: "my backups/é", AwsAccessKey: s3User, AwsSecretKey: s3Secret,
 	}}

@@ -180,7 +180,7 @@ func (u *upgrade) switchOn() {
 	command("Run 'rookery cluster upgrade'", "status", urls[a])
 	command("All nodes can switch", "upgrade", urls[b], "--dry-run")
 	command("the newest that its nodes know", "upgrade", urls[b])
-	u.settle("switch on")
+	u.settle("raise the cluster version")
 }
 
 // wantOldBuildRefused checks that the older build can now neither join nor start, and that its

@@ -77,7 +77,7 @@ func TestCache_OfNothing(t *testing.T) {
 	for _, cache := range []*httpcache.Cache{httpcache.New(0), httpcache.New(-1), {}} {
 		cache.Put("a", httpcache.Entry{ETag: "1"})
 		if _, ok := cache.Get("a"); ok {
-			t.Error("it keeps something")
+			t.Error("a disabled cache stored an entry")
 		}
 	}
 }

@@ -120,7 +120,7 @@ func TestOverlay_Laws(t *testing.T) {
 func merged(t *rapid.T, original, same []byte) map[string]json.RawMessage {
 	var o, s map[string]json.RawMessage
 	if json.Unmarshal(original, &o) != nil || json.Unmarshal(same, &s) != nil {
-		t.Fatal("no objects")
+		t.Fatal("inputs are not JSON objects")
 	}
 	for name, value := range s {
 		if _, there := o[name]; !there {

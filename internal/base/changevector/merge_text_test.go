@@ -17,6 +17,6 @@ func TestAppendMerged_IsMerge(t *testing.T) {
 		}
 	})
 	if _, err := cv.AppendMerged(nil, []byte("A:1"), []byte("B:x")); err == nil {
-		t.Error("no vector was merged")
+		t.Error("merged invalid vectors without an error")
 	}
 }

@@ -28,7 +28,7 @@ func TestParse(t *testing.T) {
 		written := func(at time.Time, err error) string {
 			if err != nil {
 				if !at.IsZero() {
-					t.Errorf("%q: %v beside an error", text, at)
+					t.Errorf("%q: got %v together with an error", text, at)
 				}
 				return ""
 			}

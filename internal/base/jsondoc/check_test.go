@@ -32,7 +32,7 @@ func TestCheck_FindsEveryChangedBit(t *testing.T) {
 	}
 	index := len(doc) - len(doc.Text())
 	if found < 8*index {
-		t.Errorf("%d changes were found; those outside the text alone are %d", found, 8*index)
+		t.Errorf("detected %d flips, want at least the %d outside the text", found, 8*index)
 	}
 }
 
@@ -44,7 +44,7 @@ func TestCheck_FindsEveryCut(t *testing.T) {
 		}
 	}
 	if _, err := jsondoc.Check(append(bytes.Clone(doc), 0)); err == nil {
-		t.Error("a byte too many passes")
+		t.Error("a trailing byte was accepted")
 	}
 }
 

@@ -38,7 +38,7 @@ func FuzzParse(f *testing.F) {
 		}
 		if err == nil {
 			if !json.Valid(text) {
-				t.Fatalf("%q was taken, encoding/json refuses it", text)
+				t.Fatalf("accepted %q, which encoding/json rejects", text)
 			}
 			wantDocument(t, doc, text)
 			return
@@ -48,7 +48,7 @@ func FuzzParse(f *testing.F) {
 			t.Fatalf("got error %v", err)
 		}
 		if json.Valid(text) && !ourReason(text, syntax.Msg) {
-			t.Fatalf("%q was refused, encoding/json takes it: %v", text, err)
+			t.Fatalf("rejected %q, which encoding/json accepts: %v", text, err)
 		}
 	})
 }

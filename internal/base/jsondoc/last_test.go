@@ -41,6 +41,6 @@ func TestExchangeLast_IsAsIfParsed(t *testing.T) {
 		}
 	})
 	if exchanged == 0 {
-		t.Error("nothing was exchanged")
+		t.Error("ReplaceLast never succeeded")
 	}
 }

@@ -25,7 +25,7 @@ func (v Value) datePart(name string) (Value, bool) {
 	}
 	doc, err := Parse(text)
 	if err != nil {
-		panic("BUG: " + string(text) + " is no JSON: " + err.Error())
+		panic("BUG: " + string(text) + " is not valid JSON: " + err.Error())
 	}
 	return doc.Root(), true
 }

@@ -117,12 +117,12 @@ func TestParse_TakesDepth128(t *testing.T) {
 		}
 		deeper := open + text + end
 		if _, err := jsondoc.Parse([]byte(deeper)); err == nil {
-			t.Errorf("%s: depth %d was taken", pair, jsondoc.DepthMax+1)
+			t.Errorf("%s: depth %d was accepted", pair, jsondoc.DepthMax+1)
 		}
 		// An empty array or object counts toward the depth too.
 		empty := strings.Repeat(open, jsondoc.DepthMax) + pair + strings.Repeat(end, jsondoc.DepthMax)
 		if _, err := jsondoc.Parse([]byte(empty)); err == nil {
-			t.Errorf("%s: depth %d with an empty one innermost was taken", pair, jsondoc.DepthMax+1)
+			t.Errorf("%s: depth %d with an empty one innermost was accepted", pair, jsondoc.DepthMax+1)
 		}
 		mustParse(t, strings.Repeat(open, jsondoc.DepthMax-1)+pair+strings.Repeat(end, jsondoc.DepthMax-1))
 	}
@@ -164,7 +164,7 @@ func TestAppend_LeavesDstOnError(t *testing.T) {
 		t.Fatalf("got %q, %v", got, err)
 	}
 	if v, ok := jsondoc.Doc(got[6:]).Root().Field("a"); !ok || string(v.Raw()) != "1" {
-		t.Errorf("document behind other bytes: got %q", v.Raw())
+		t.Errorf("document appended after other bytes: got %q", v.Raw())
 	}
 }
 
@@ -179,7 +179,7 @@ func TestAppend_DoesNotAllocateOnceWarm(t *testing.T) {
 		}
 	})
 	if allocs != 0 {
-		t.Errorf("got %v allocations a document, want 0", allocs)
+		t.Errorf("got %v allocations per document, want 0", allocs)
 	}
 }
 
@@ -209,7 +209,7 @@ func TestParse_EncodesATextInOneWay(t *testing.T) {
 		}
 		spaced := mustParse(t, "\n\n"+strings.ReplaceAll(text, ",", " , ")+"   ")
 		if !bytes.Equal(doc, spaced) {
-			t.Errorf("%.20s... of %d bytes: white space leaves a trace", text, len(text))
+			t.Errorf("%.20s... of %d bytes: white space changes the encoding", text, len(text))
 		}
 		root := doc.Root()
 		last := root.At(root.Len() - 1)

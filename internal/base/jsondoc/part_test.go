@@ -45,7 +45,7 @@ func TestAppendValue_AnyWidth(t *testing.T) {
 		doc := mustParse(t, `{"before":[1,{"a":2}],"part":`+text+`,"behind":"`+string(bytes.Repeat([]byte("x"), 1<<15))+`"}`)
 		part, _ := doc.Root().Field("part")
 		if got := p.AppendValue(nil, part); !bytes.Equal(got, mustParse(t, text)) {
-			t.Errorf("%.20s... of %d bytes becomes another document than parsing makes", text, len(text))
+			t.Errorf("%.20s... of %d bytes differs from the parsed document", text, len(text))
 		}
 	}
 }

@@ -61,7 +61,7 @@ func TestField_FindsEachOfMany(t *testing.T) {
 			t.Fatal(err)
 		}
 		if spaced := mustParse(t, "  { "+b.String()[1:]+"}"); !bytes.Equal(spaced, doc) {
-			t.Fatalf("%d fields: a space before the first one leaves a trace", n)
+			t.Fatalf("%d fields: leading white space changes the encoding", n)
 		}
 		root := doc.Root()
 		if root.Len() != n {
@@ -282,7 +282,7 @@ func TestWalk(t *testing.T) {
 	n := 0
 	doc.Root().Walk("lines[].parts[].id", func(jsondoc.Value) bool { n++; return false })
 	if n != 1 {
-		t.Errorf("Walk went on %d times after it was told to stop", n-1)
+		t.Errorf("Walk called fn %d more times after it returned false", n-1)
 	}
 	var items []string
 	mustParse(t, `[{"a":1},2]`).Root().Walk("[]", func(v jsondoc.Value) bool { items = append(items, string(v.Raw())); return true })

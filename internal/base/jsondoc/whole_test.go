@@ -13,15 +13,15 @@ func TestWhole(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, ok := d.Root().Whole(); !ok || string(got) != string(d) {
-			t.Errorf("%s: the root is not the whole", text)
+			t.Errorf("%s: Whole failed for the root", text)
 		}
 		for part := range d.Root().Items() {
 			if _, ok := part.Whole(); ok {
-				t.Errorf("%s: %s is the whole", text, part.Raw())
+				t.Errorf("%s: Whole succeeded for the nested value %s", text, part.Raw())
 			}
 		}
 	}
 	if _, ok := (jsondoc.Value{}).Whole(); !ok {
-		t.Error("null without a document is not the whole of nothing")
+		t.Error("Whole failed for the zero Value")
 	}
 }

@@ -61,12 +61,12 @@ func TestLook_FindsTheLeastLimit(t *testing.T) {
 		"sys/fs/cgroup/memory/a/memory.limit_in_bytes":   "2147483648\n",
 		"sys/fs/cgroup/memory/a/b/memory.limit_in_bytes": unlimitedV1,
 	}, 2*gib, memory.CgroupV1)
-	f("version 1, the path of the machine outside", map[string]string{
+	f("version 1, host path in a container", map[string]string{
 		"proc/meminfo": meminfo, "proc/self/cgroup": "4:memory:/docker/abc\n",
 		"proc/self/mountinfo":                        "36 31 0:33 /docker/abc /sys/fs/cgroup/memory rw - cgroup cgroup rw,memory\n",
 		"sys/fs/cgroup/memory/memory.limit_in_bytes": "1073741824\n",
 	}, gib, memory.CgroupV1)
-	f("version 1, a path that is not seen", map[string]string{
+	f("version 1, path outside the mount", map[string]string{
 		"proc/meminfo": meminfo, "proc/self/cgroup": "4:memory:/docker/abcdef\n",
 		"proc/self/mountinfo":                        "36 31 0:33 /docker/abc /sys/fs/cgroup/memory rw - cgroup cgroup rw,memory\n",
 		"sys/fs/cgroup/memory/memory.limit_in_bytes": "1073741824\n",
@@ -111,7 +111,7 @@ func TestWithin_TakesALowerLimit(t *testing.T) {
 	f := func(bytes int64, want memory.Source) {
 		t.Helper()
 		if got := m.Within(bytes).Limit(); got.Source != want || want == memory.Setting && got.Bytes != bytes {
-			t.Errorf("Within(%d): %+v", bytes, got)
+			t.Errorf("WithLimit(%d): %+v", bytes, got)
 		}
 	}
 	f(0, memory.Physical)
@@ -157,7 +157,7 @@ func TestLimitCollector_LeavesAnOperatorsLimit(t *testing.T) {
 		t.Errorf("got %d, in force %d, want %d", got, debug.SetMemoryLimit(-1), want)
 	}
 	if got := memory.LimitCollector(memory.Limit{Bytes: 20 << 30}); got != 0 || debug.SetMemoryLimit(-1) == 17<<30 {
-		t.Errorf("a limit that was there was replaced: %d", got)
+		t.Errorf("an existing limit was replaced: %d", got)
 	}
 }
 

@@ -56,7 +56,7 @@ func TestReport_AddsUpMappings(t *testing.T) {
 	}
 	other := memory.ReportOf(strings.ReplaceAll(someMaps, "/data/", "/database/"), "/data")
 	if other.DataMappedBytes != 0 {
-		t.Errorf("a directory whose name only begins alike: %+v", other)
+		t.Errorf("counted a directory that only shares a name prefix: %+v", other)
 	}
 }
 

@@ -84,7 +84,7 @@ func TestWatch_NeverSaysNormalWhenThereIsLittle(t *testing.T) {
 func TestBoard_HoldsTheNewest(t *testing.T) {
 	var b memory.Board
 	if got := b.Status(); got.Severity != memory.Normal || got.Changes != nil {
-		t.Errorf("empty board: %+v", got)
+		t.Errorf("zero StatusHolder: %+v", got)
 	}
 	b.Publish(memory.Status{Severity: memory.Low})
 	if got := b.Status().Severity; got != memory.Low {

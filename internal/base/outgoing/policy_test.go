@@ -88,7 +88,7 @@ func TestDial_AllowedHostsOnlyNarrow(t *testing.T) {
 	wantDial(t, p, "169.254.169.254", "", "link-local")
 	for _, text := range []string{"", "*", "*.", ".test", "a*.test", "https://a.test", "a.test:443", "10.0.0.0/33"} {
 		if _, ok := outgoing.ParseRule(text); ok {
-			t.Errorf("%q is taken for a rule", text)
+			t.Errorf("%q was accepted as a rule", text)
 		}
 	}
 }

@@ -23,7 +23,7 @@ func TestAppendFloat64_OrdersAllOfThem(t *testing.T) {
 	for i := 1; i < len(ascending); i++ {
 		a, b := sortkey.AppendFloat64(nil, ascending[i-1]), sortkey.AppendFloat64(nil, ascending[i])
 		if bytes.Compare(a, b) >= 0 {
-			t.Errorf("%v sorts behind %v", ascending[i-1], ascending[i])
+			t.Errorf("%v does not sort before %v", ascending[i-1], ascending[i])
 		}
 	}
 	for _, bits := range []uint64{0x7FF0000000000001, 0xFFF8000000000000, 0xFFFFFFFFFFFFFFFF} {
@@ -42,7 +42,7 @@ func TestAppendInt64_OrdersAroundZero(t *testing.T) {
 	for i := 1; i < len(ascending); i++ {
 		a, b := sortkey.AppendInt64(nil, ascending[i-1]), sortkey.AppendInt64(nil, ascending[i])
 		if bytes.Compare(a, b) >= 0 {
-			t.Errorf("%v sorts behind %v", ascending[i-1], ascending[i])
+			t.Errorf("%v does not sort before %v", ascending[i-1], ascending[i])
 		}
 	}
 }

@@ -35,7 +35,7 @@ func TestWriteThrough_PanicsWhenNotAligned(t *testing.T) {
 		t.Helper()
 		defer func() {
 			if recover() == nil {
-				t.Errorf("%d bytes at %d were taken", len(p), off)
+				t.Errorf("a write of %d bytes at %d did not panic", len(p), off)
 			}
 		}()
 		_, _ = f.WriteAt(p, off)

@@ -40,5 +40,5 @@ func TestReadOnce_LeavesThePageCacheAsItWas(t *testing.T) {
 	if !bytes.Equal(got, want) || cachedPages(half) > 0 {
 		t.Errorf("equal: %t; %d pages stay in the cache", bytes.Equal(got, want), cachedPages(half))
 	}
-	t.Logf("%d pages that were cached are still", cachedPages(0))
+	t.Logf("%d previously cached pages are still cached", cachedPages(0))
 }

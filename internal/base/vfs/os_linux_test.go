@@ -93,7 +93,7 @@ func TestOS_LittleWaitsForSync(t *testing.T) {
 	defer same.Close()
 	var in unix.Cachestat_t
 	if err := unix.Cachestat(uint(same.Fd()), &unix.CachestatRange{}, &in, 0); err != nil || in.Cache == 0 {
-		t.Skip("the system does not tell what it has in its cache: ", err)
+		t.Skip("page cache statistics are not available: ", err)
 	}
 	if waiting := int64(in.Dirty+in.Writeback) * int64(os.Getpagesize()); waiting > 5*mebi {
 		t.Errorf("%d MiB of 32 wait to be written, want 5 at most", waiting/mebi)

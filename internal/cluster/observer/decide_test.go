@@ -154,7 +154,7 @@ func (w *world) play(script string) {
 		switch n := w.nodes[arg]; verb {
 		case "stop", "start":
 			n.down = verb == "stop"
-		case "break", "mend":
+		case "break", "repair":
 			n.failed = verb == "break"
 		case "slow", "hang", "fast":
 			n.slow, n.hangs = verb != "fast", verb == "hang"
@@ -215,12 +215,12 @@ func TestDecide(t *testing.T) {
 	f("a database fails", "ABC", "BC", "break B; 4s BC; 2s CB; 56s C ~B; current B; 10s C ~B; mend B; 1s CB")
 	f("all members are down", "ABC", "BC", "stop B; stop C; 16m BC")
 	f("a rehab is all that is left", "ABC", "BC", "stop B; 90s C ~B; start B; 10s C ~B; stop C; 4s C ~B; 3s BC; 1m B ~C")
-	f("a promotable is not", "ABC", "C", "add A; stop C; 2m C +A")
+	f("a promotable does not rescue the group", "ABC", "C", "add A; stop C; 2m C +A")
 	f("a member lags", "ABC", "ABC", "lags AC; reaches BC; 1s AB ~C")
 	f("a member gets changes by a detour", "ABC", "ABC", "cut AC; reaches BC; 1m ABC")
 	f("a detour avoids a slow link", "ABC", "ABC", "lags AC; reaches AB; relays BC; 1m ABC")
 	f("a slow link between followers", "ABC", "ABC", "lags BC; lags CB; reaches BA; reaches CA; relays AB; relays AC; 1m ABC")
-	f("a detour that lags is none", "ABC", "ABC", "lags AC; lags AB; relays BC; 1s AB ~C")
+	f("a detour that lags does not count", "ABC", "ABC", "lags AC; lags AB; relays BC; 1s AB ~C")
 	f("two members are cut off from each other", "ABC", "AB", "cut AB; cut BA; 1m A ~B")
 	f("a flapping node stays away", "ABC", "BC", "fix BC; "+strings.Repeat("stop B; 1s BC; start B; 3s BC; ", 15)+"stop B; 1s C ~B")
 	f("a new leader waits, and keeps counting", "ABC", "CB", "stop B; 59s CB; elect; 4s CB; 2s C ~B")
@@ -305,7 +305,7 @@ func TestWatch_Silence(t *testing.T) {
 			got += cmd.Tag
 		}
 		if got != want {
-			t.Errorf("away are %q, want %q", got, want)
+			t.Errorf("away nodes are %q, want %q", got, want)
 		}
 	}
 	// A leader that was paused does not count the pause as silence of other nodes.

@@ -26,10 +26,10 @@ func TestDecodeMessage_Damaged(t *testing.T) {
 	later := bytes.Clone(whole)
 	later[0] = messageVersion + 1
 	if _, err := decodeMessage(later); err == nil {
-		t.Error("a message of a later version is taken")
+		t.Error("a message of a later version was accepted")
 	}
 	if _, err := decodeMessage(append(whole, 0)); err == nil {
-		t.Error("a message with something after it is taken")
+		t.Error("a message with trailing bytes was accepted")
 	}
 }
 
@@ -45,7 +45,7 @@ func FuzzDecodeMessage(f *testing.F) {
 		}
 		again, err := decodeMessage(m.encode())
 		if err != nil || !bytes.Equal(again.encode(), m.encode()) {
-			t.Errorf("written again it is another message: %v", err)
+			t.Errorf("the message changed in a round trip: %v", err)
 		}
 		now := time.Unix(1_800_000_000, 0)
 		table := New(1, now, rand.New(rand.NewPCG(1, 1)))
@@ -55,7 +55,7 @@ func FuzzDecodeMessage(f *testing.F) {
 			_, err = decodeMessage(answer)
 		}
 		if err != nil {
-			t.Errorf("the answer cannot be read: %v", err)
+			t.Errorf("the response cannot be decoded: %v", err)
 		}
 	})
 }

@@ -135,7 +135,7 @@ func (n *node) checkOrder(t *testing.T) {
 	for _, k := range n.table.Known() {
 		said := binary.BigEndian.Uint64(k.Text[len(k.Text)-8:])
 		if said < n.heard[k.ID] {
-			t.Errorf("a node knew text %d of another one, and now knows text %d", n.heard[k.ID], said)
+			t.Errorf("a node had payload %d of a peer, and now has the older payload %d", n.heard[k.ID], said)
 		}
 		n.heard[k.ID] = said
 	}
@@ -185,11 +185,11 @@ func (s *sim) differs() string {
 			got, known := words[other.id]
 			delete(words, other.id)
 			if other.side == n.side && got != other.word {
-				return fmt.Sprintf("node %d is known to say %q (%t), and it says %q", i, got, known, other.word)
+				return fmt.Sprintf("the known status of node %d is %q (%t), want %q", i, got, known, other.word)
 			}
 		}
 		if len(words) > 0 {
-			return fmt.Sprintf("a removed node is known to say %v", words)
+			return fmt.Sprintf("statuses of removed nodes are still known: %v", words)
 		}
 	}
 	return ""
@@ -236,7 +236,7 @@ func TestTable_HundredNodes(t *testing.T) {
 		const within = 12
 		s := newSim(t, seed, 100, 500)
 		s.nodes[0].heard = map[uint64]uint64{}
-		t.Log("all know all after", s.rounds(within, s.differs), "rounds")
+		t.Log("converged after", s.rounds(within, s.differs), "rounds")
 		s.nodes[7].word = "changed"
 		t.Log("a change has reached all after", s.rounds(within, s.differs), "rounds")
 
@@ -291,7 +291,7 @@ func (s *sim) checkAges() {
 		}
 		for i, other := range s.nodes {
 			if off := told[other.id].Sub(other.spoke); off > 4*round || off < -12*round || other.table == nil && off < -2*round {
-				s.t.Errorf("node %d spoke %v ago, and is taken to have spoken %v later", i, s.now.Sub(other.spoke), off)
+				s.t.Errorf("node %d published %v ago, and its reported time is off by %v", i, s.now.Sub(other.spoke), off)
 				return
 			}
 		}
@@ -315,9 +315,9 @@ func TestTable_LargeTexts(t *testing.T) {
 				oldest = max(oldest, s.now.Sub(k.At))
 			}
 		}
-		t.Log("the oldest text is", oldest, "old; at most", s.sentMost, "bytes sent in a round")
+		t.Log("the oldest status is", oldest, "old; at most", s.sentMost, "bytes sent in a round")
 		if oldest > 40*round {
-			t.Errorf("a text is %v old", oldest)
+			t.Errorf("a status is %v old", oldest)
 		}
 		if s.sentMost > peers.RoundBytesMax {
 			t.Errorf("a node sent %d bytes in a round", s.sentMost)

@@ -57,7 +57,7 @@ func (t *Table) Self() uint64 { return t.self }
 // status; it has at most PayloadBytesMax bytes, and must not be modified afterwards. members lists
 // the Raft IDs of all nodes of the cluster. The statuses of other nodes are dropped.
 func (t *Table) Round(now time.Time, text []byte, members []uint64) []Message {
-	invariant.Assert(len(text) <= TextBytesMax, "a text of %d bytes", len(text))
+	invariant.Assert(len(text) <= TextBytesMax, "gossip payload of %d bytes is too large", len(text))
 	t.members = slices.Clone(members)
 	for id := range t.known {
 		if id != t.self && !slices.Contains(members, id) && !planted.Is(planted.KeepRemoved) {

@@ -56,7 +56,7 @@ func TestRun_DoesNothingAfterItsEnd(t *testing.T) {
 		ended := false
 		proposals <- &raft.Proposal{Taken: func(uint64, error) {
 			if ended {
-				t.Error("a proposal was taken after the end")
+				t.Error("a proposal was accepted after the cancellation")
 			}
 		}}
 		calls <- func() { end(); ended = true }
@@ -75,7 +75,7 @@ func TestRun_AnswersWhoWaitsForRoom(t *testing.T) {
 		log.Propose(&raft.Proposal{Data: make([]byte, 99), Taken: func(_ uint64, err error) { answer = err }})
 	}
 	if !log.IsFull() {
-		t.Fatal("there is room for all")
+		t.Fatal("no proposal was held back")
 	}
 	ctx, end := context.WithCancel(t.Context())
 	end()
@@ -83,7 +83,7 @@ func TestRun_AnswersWhoWaitsForRoom(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, ok := errors.AsType[*raft.NoLeaderError](answer); !ok {
-		t.Errorf("the proposer hears %v", answer)
+		t.Errorf("got %v, want a NoLeaderError", answer)
 	}
 }
 
@@ -99,7 +99,7 @@ func TestReceive_TakesAProposalOnceWhenItsSenderRestarts(t *testing.T) {
 		settle(t, log)
 	}
 	if want := []string{"change", "a", "b"}; !slices.Equal(machine.Values, want) {
-		t.Errorf("decided were %q, want %q", machine.Values, want)
+		t.Errorf("committed %q, want %q", machine.Values, want)
 	}
 }
 
@@ -120,7 +120,7 @@ func TestInstall_RefusesWhileTheDiskIsFull(t *testing.T) {
 	log := openAlone(t, &fullList{fullFor: 100}, nil)
 	change(t, log, raft.AddLearner, 2)
 	if err := log.Install(nil); !storage.IsDiskFull(err) {
-		t.Errorf("got %v, want that the disk is full", err)
+		t.Errorf("got %v, want a DiskFullError", err)
 	}
 }
 
@@ -137,7 +137,7 @@ func TestLog_PassesOnAfterAGap(t *testing.T) {
 		s.settle(member)
 		s.calm(60)
 		if !slices.Contains(leader.list.Values, value) {
-			t.Errorf("%q was not decided", value)
+			t.Errorf("%q was not committed", value)
 		}
 	}
 	propose("before")
@@ -153,7 +153,7 @@ func TestLog_PassesOnAfterAGap(t *testing.T) {
 	}
 	s.calm(60)
 	if now, _ := s.leader(); now != leader {
-		t.Fatal("another member leads: the run shows nothing")
+		t.Fatal("test setup failed: the leader has changed")
 	}
 	propose("after")
 	if !slices.Contains(leader.list.Values, "between") {

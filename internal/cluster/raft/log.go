@@ -185,7 +185,7 @@ func (l *Log) Tick() {
 func (l *Log) Receive(message []byte) {
 	defer recoverLibrary(&l.broken)
 	if err := l.receive(message); err != nil {
-		l.log.Debug("dropped a message of the cluster", "err", err)
+		l.log.Debug("dropped a Raft message", "err", err)
 	}
 }
 

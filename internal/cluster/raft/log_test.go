@@ -91,10 +91,10 @@ func TestLog_BoundsWhatIsUnderWay(t *testing.T) {
 		s.deliverAll()
 	}
 	if got := len(leader.list.Values); got != 8 {
-		t.Errorf("%d values were decided without the silent member, want 8", got)
+		t.Errorf("%d values were committed without the silent member, want 8", got)
 	}
 	if silent.sent < entry || silent.sent > bound+entry {
-		t.Errorf("%d bytes are under way to a silent member, the bound is %d", silent.sent, bound)
+		t.Errorf("%d bytes are in flight to a silent member, the bound is %d", silent.sent, bound)
 	}
 	s.calm(60)
 	if got := len(silent.list.Values); got != 8 {
@@ -112,7 +112,7 @@ func TestLog_HoldsProposalsWithoutAMajority(t *testing.T) {
 	taken := 0
 	for i := 0; !leader.log.IsFull(); i++ {
 		if i == 10 {
-			t.Fatal("the leader took all")
+			t.Fatal("the leader accepted all proposals")
 		}
 		data := append(make([]byte, 400), fmt.Sprint(i)...)
 		leader.log.Propose(&raft.Proposal{Data: data, Taken: func(_ uint64, err error) {
@@ -131,7 +131,7 @@ func TestLog_HoldsProposalsWithoutAMajority(t *testing.T) {
 		s.deliverAll()
 	}
 	if leader.log.IsFull() || taken != before+1 || len(leader.list.Values) != taken {
-		t.Errorf("%d taken before, %d after, %d decided", before, taken, len(leader.list.Values))
+		t.Errorf("%d accepted before, %d after, %d committed", before, taken, len(leader.list.Values))
 	}
 }
 
@@ -212,6 +212,6 @@ func TestOpen_AppliesWhatFitsOnAFullDisk(t *testing.T) {
 		must(log.Settle())
 	}
 	if machine.applied != "small large" || !log.Leads() {
-		t.Errorf("applied %q with room again; leads: %v", machine.applied, log.Leads())
+		t.Errorf("applied %q with free space again; is leader: %v", machine.applied, log.Leads())
 	}
 }

@@ -41,7 +41,7 @@ func TestRead_LateAnswersConfirmNothingNew(t *testing.T) {
 	late := take(asker, old)
 	give(take(other, old)) // completes the majority
 	if len(question) == 0 || len(late) == 0 {
-		t.Fatal("nothing was asked, or not confirmed: the run shows nothing")
+		t.Fatal("test setup failed: the request or its acknowledgment was not sent")
 	}
 
 	old.cutOff = true
@@ -57,7 +57,7 @@ func TestRead_LateAnswersConfirmNothingNew(t *testing.T) {
 		s.deliverAll()
 	}
 	if !old.log.Leads() || s.known == shown {
-		t.Fatal("the old leader was not replaced, or knows it: the run shows nothing")
+		t.Fatal("test setup failed: the old leader was not replaced, or has stepped down")
 	}
 	before := s.reads
 	s.read(old)
@@ -66,6 +66,6 @@ func TestRead_LateAnswersConfirmNothingNew(t *testing.T) {
 	give(late)
 	s.calm(60)
 	if s.reads != before+1 {
-		t.Errorf("%d answers to the last question", s.reads-before)
+		t.Errorf("the last read completed %d times, want 1", s.reads-before)
 	}
 }

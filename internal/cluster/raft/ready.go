@@ -54,7 +54,7 @@ func (l *Log) send(messages []*raftpb.Message, early bool) {
 		}
 		b, err := proto.MarshalOptions{}.MarshalAppend([]byte{raftMessage}, m)
 		if err != nil {
-			panic("BUG: a message of the Raft library has no bytes: " + err.Error())
+			panic("BUG: failed to marshal a Raft message: " + err.Error())
 		}
 		if !l.transport.Send(m.GetTo(), b, kind != raftpb.MsgApp && kind != raftpb.MsgAppResp) {
 			l.node.ReportUnreachable(m.GetTo())

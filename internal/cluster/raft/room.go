@@ -25,7 +25,7 @@ type room struct {
 // entries, so their outcome is uncertain.
 func (l *Log) fallBack(full *storage.DiskFullError) error {
 	if l.room.full == nil {
-		l.log.Warn("the cluster log waits for free space on the disk", "err", full)
+		l.log.Warn("the cluster log is waiting for free disk space", "err", full)
 	}
 	again := l.room.full != nil
 	l.room.full = full

@@ -220,7 +220,7 @@ func (s *sim) start(m *member) {
 		s.t.Fatal(err)
 	}
 	if len(m.list.Values) < before {
-		s.t.Fatalf("node %d had shown %d values before it restarted, and knows %d", m.id, before, len(m.list.Values))
+		s.t.Fatalf("node %d had published %d values before it restarted, and now has %d", m.id, before, len(m.list.Values))
 	}
 }
 
@@ -373,7 +373,7 @@ func (s *sim) read(m *member) {
 	m.log.Read(func(index uint64) {
 		s.reads++
 		if index < known {
-			s.t.Errorf("a read at node %d was answered with index %d, and %d had been shown before", m.id, index, known)
+			s.t.Errorf("a read at node %d was answered with index %d, and %d had been published before", m.id, index, known)
 		}
 	})
 }
@@ -479,7 +479,7 @@ func (s *sim) leader() (*member, []*member) {
 	s.t.Helper()
 	i := slices.IndexFunc(s.members, func(m *member) bool { return m.log.Leads() })
 	if i < 0 {
-		s.t.Fatal("nobody leads")
+		s.t.Fatal("no leader")
 	}
 	return s.members[i], slices.Delete(slices.Clone(s.members), i, i+1)
 }
@@ -520,11 +520,11 @@ func run(t *testing.T, seed uint64, steps int, seen *rare) string {
 	}
 	for _, value := range all {
 		if s.refused[value] {
-			t.Errorf("%s was refused, and is there", value)
+			t.Errorf("%s was rejected, but is committed", value)
 		}
 	}
 	if once := slices.Compact(slices.Sorted(slices.Values(all))); len(once) != len(all) {
-		t.Errorf("%d values were decided, %d of them twice", len(all), len(all)-len(once))
+		t.Errorf("%d values were committed, %d of them twice", len(all), len(all)-len(once))
 	}
 	seen.acked, seen.snapshots, seen.reads, seen.fills = seen.acked+acked, seen.snapshots+s.installs, seen.reads+s.reads, seen.fills+s.fills
 	for _, m := range s.members[size:] {
@@ -535,7 +535,7 @@ func run(t *testing.T, seed uint64, steps int, seen *rare) string {
 			seen.removed++
 		}
 	}
-	t.Logf("%d proposed, %d acknowledged, %d decided, %d crashes, %d reads, %d snapshots, %s", s.proposed, acked, len(all), s.crashes, s.reads, s.installs, members)
+	t.Logf("%d proposed, %d acknowledged, %d committed, %d crashes, %d reads, %d snapshots, %s", s.proposed, acked, len(all), s.crashes, s.reads, s.installs, members)
 	return fmt.Sprintf("%x", s.trace.Sum(nil))
 }
 
@@ -555,12 +555,12 @@ func TestLog_KeepsItsPromises(t *testing.T) {
 			first := run(t, seed, steps, &seen)
 			if seed%10 == 0 {
 				if again := run(t, seed, steps, &seen); again != first {
-					t.Errorf("the second run with this seed was another one: %s, %s", first, again)
+					t.Errorf("two runs with the same seed differ: %s, %s", first, again)
 				}
 			}
 		})
 	}
 	if seen.acked == 0 || seen.snapshots == 0 || seen.reads == 0 || seen.voters == 0 || seen.removed == 0 || seen.fills == 0 {
-		t.Errorf("the runs leave something out: %+v", seen)
+		t.Errorf("some event never happened: %+v", seen)
 	}
 }

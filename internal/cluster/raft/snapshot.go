@@ -42,7 +42,7 @@ func (l *Log) sendSnapshot(m *raftpb.Message) {
 	}
 	b, err := proto.Marshal(m)
 	if err != nil {
-		panic("BUG: a message of the Raft library has no bytes: " + err.Error())
+		panic("BUG: failed to marshal a Raft message: " + err.Error())
 	}
 	l.sending[to] = l.applied
 	l.courier.SendSnapshot(to, b)

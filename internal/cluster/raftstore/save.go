@@ -98,7 +98,7 @@ func (s *Store) append(tx *storage.WriteTx, entries []*raftpb.Entry) error {
 	}
 	first, last := entries[0].GetIndex(), entries[len(entries)-1].GetIndex()
 	if first > s.last+1 || last-first != uint64(len(entries)-1) {
-		panic(fmt.Sprintf("BUG: %d entries from %d to %d do not follow on %d", len(entries), first, last, s.last))
+		panic(fmt.Sprintf("BUG: %d entries from %d to %d are not contiguous with index %d", len(entries), first, last, s.last))
 	}
 	if err := deleteEntries(tx, last+1, s.last); err != nil {
 		return err

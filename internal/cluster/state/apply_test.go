@@ -229,7 +229,7 @@ func TestApply_UpdateDatabase(t *testing.T) {
 		t.Errorf("client etag = %d, want %d", d.Client.Etag, before.Client.Etag)
 	}
 	if strings.Contains(string(d.AppendRecord(nil, nil)), `"Revisions":{}`) {
-		t.Error("a member that the new record lacks is still there")
+		t.Error("a property that the new record lacks is still there")
 	}
 	// A changed client configuration gets a new etag.
 	if r = update(`{"Client":{"MaxNumberOfRequestsPerSession":31}}`, 0); s.database("Shop").Client.Etag != r.Index {
@@ -265,7 +265,7 @@ func TestApply_DeleteDatabases(t *testing.T) {
 		t.Errorf("outcomes = %v, %v, want %v", outcomes(r), r.Err, want)
 	}
 	if got := s.names(); got != "a* b c" {
-		t.Errorf("databases = %q, want a on its way out", got)
+		t.Errorf("databases = %q, want a marked as being deleted", got)
 	}
 	if _, ok := s.state.Database("a"); ok {
 		t.Error("a database being deleted is still found")
@@ -280,7 +280,7 @@ func TestApply_DeleteDatabases(t *testing.T) {
 	confirm(id2, "A") // another database
 	confirm(id1, "B") // another node
 	if got := s.names(); got != "a* b c" {
-		t.Errorf("databases = %q after confirmations that are not meant", got)
+		t.Errorf("databases = %q after confirmations that do not match", got)
 	}
 	confirm(id1, "A")
 	confirm(id1, "A") // a second confirmation is harmless
@@ -473,7 +473,7 @@ func TestApply_PutRecordFields(t *testing.T) {
 		}
 	}
 	if strings.Contains(record, "Custom") {
-		t.Errorf("a removed member is still there: %s", record)
+		t.Errorf("a removed property is still there: %s", record)
 	}
 	wantRefused[*state.DatabaseMissingError](t, put("none", `{}`), fault.NotFound)
 	for _, text := range []string{``, `[]`, `{"Disabled":true}`, `{"Encrypted":true}`, `{"Topology":{}}`} {
@@ -517,7 +517,7 @@ func TestApply_RepeatedRequestIsOneRequest(t *testing.T) {
 	}
 	s.create("b", "")
 	if r := s.applyAs("r2", missing); r.Err != nil {
-		t.Errorf("repeated after the obstacle has gone: %v", r.Err)
+		t.Errorf("retry after the database was created: %v", r.Err)
 	}
 	// An empty request ID is never deduplicated.
 	if r := s.applyAs("", create); r.Err == nil {

@@ -30,7 +30,7 @@ func TestDeleting_NamesTheNodesThatAreLate(t *testing.T) {
 	r := s.apply(state.CreateDatabase{Name: "Shop", DatabaseID: id2, TopologyID: id2, ClusterTransactionID: id2})
 	exists, ok := errors.AsType[*state.DatabaseExistsError](r.Err)
 	if !ok || !cmp.Equal(exists.Deleting, []string{"C"}) {
-		t.Errorf("got %v, want that node C has yet to delete it", r.Err)
+		t.Errorf("got %v, want a DatabaseExistsError that names node C", r.Err)
 	}
 }
 

@@ -22,7 +22,7 @@ func Marshal(v any) ([]byte, error) {
 func MustMarshal(v any) []byte {
 	text, err := Marshal(v)
 	if err != nil {
-		panic("BUG: a value of package state has no JSON: " + err.Error())
+		panic("BUG: failed to marshal a value of package state: " + err.Error())
 	}
 	return text
 }

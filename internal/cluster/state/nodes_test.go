@@ -31,7 +31,7 @@ func TestRemoveNode_EndsItsDeletions(t *testing.T) {
 	s.mustApply(state.DeleteDatabases{Names: []string{"Shop"}})
 	s.mustApply(state.ConfirmDeletion{Name: "Shop", DatabaseID: id1, Tag: "A"})
 	if got := s.names(); got != "" {
-		t.Errorf("databases %q stay for ever", got)
+		t.Errorf("databases %q were never removed", got)
 	}
 }
 

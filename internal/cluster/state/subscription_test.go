@@ -70,7 +70,7 @@ func TestSubscription_CreatedAgainInheritsNothing(t *testing.T) {
 
 	s.mustApply(creation(def.Name, ""))
 	if s.saves(held, "late") || s.claims(held) {
-		t.Error("the holder of the deleted subscription reaches the new one")
+		t.Error("the holder of the deleted subscription can change the new one")
 	}
 	if again, task := s.subscription(def.Name); again.ID == id || len(task.Progress) > 0 {
 		t.Errorf("got %+v and %+v", again, task)
@@ -175,7 +175,7 @@ func TestState_TellsWhenOnlyProgressWasSaved(t *testing.T) {
 	s.saves(task, "1")
 	s.saves(task, "2")
 	if !s.state.OnlyProgressSince(claimed) || s.state.OnlyProgressSince(claimed-1) || s.state.At(s.state.Index+1).OnlyProgressSince(claimed) {
-		t.Error("saves are not told from other entries")
+		t.Error("saves are not distinguished from other entries")
 	}
 	s.mustApply(state.SaveTasks{Name: "db", DatabaseID: id1, Tag: "A", Saves: []state.TaskSave{{Task: task.TaskName, Term: task.Term, Release: true}}})
 	if s.state.OnlyProgressSince(claimed) {

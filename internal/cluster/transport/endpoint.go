@@ -170,7 +170,7 @@ func (e *Endpoint) serve(conn net.Conn) {
 			from = host // without the port, so that the log can count repeats
 		}
 		e.noteRefusal(from, err)
-		e.o.Logger.Log(e.ctx, level, "refused a connection of another node", "from", from, "err", err)
+		e.o.Logger.Log(e.ctx, level, "refused a connection from another node", "from", from, "err", err)
 		_ = conn.Close() // the connection is refused anyway
 		return
 	}
@@ -494,7 +494,7 @@ func (e *Endpoint) greet(ctx context.Context, conn net.Conn, r *bufio.Reader, g 
 func (e *Endpoint) compareClocks(w welcome, sent time.Time) {
 	back := e.o.Now()
 	if ahead := w.Now.Sub(sent.Add(back.Sub(sent) / 2)); ahead.Abs() > clockDifferenceMax+back.Sub(sent) {
-		e.o.Logger.Warn("the clocks of two nodes differ: set them by the same time server", "node", w.From.Tag, "ahead", ahead.Round(time.Millisecond).String())
+		e.o.Logger.Warn("the clocks of two nodes differ: synchronize them with the same time server", "node", w.From.Tag, "ahead", ahead.Round(time.Millisecond).String())
 	}
 }
 

@@ -17,7 +17,7 @@ func TestReadMessage_Damaged(t *testing.T) {
 		b := bytes.Clone(whole.Bytes())
 		b[i] ^= 0x10
 		if _, _, err := readMessage(bytes.NewReader(b), nil, MessageBytesMax); err == nil {
-			t.Errorf("byte %d was changed, and the message is taken", i)
+			t.Errorf("byte %d was changed, but the message was accepted", i)
 		}
 	}
 	for _, n := range []int{1, frameHeadSize, 1000, frameBodyMax + frameHeadSize, whole.Len() - 1} {
@@ -50,7 +50,7 @@ func FuzzReadMessage(f *testing.F) {
 		}
 		var again bytes.Buffer
 		if err := writeMessage(&again, kind, body); err != nil || !bytes.HasPrefix(data, again.Bytes()) && len(body) <= frameBodyMax && data[frameFlagsOff] == 0 {
-			t.Errorf("written again it is another message: %v", err)
+			t.Errorf("the message changed in a round trip: %v", err)
 		}
 	})
 }

@@ -83,7 +83,7 @@ type refusal struct {
 func writeHello(w io.Writer, v any) error {
 	text, err := json.Marshal(v)
 	if err != nil {
-		panic("BUG: a greeting is no JSON: " + err.Error())
+		panic("BUG: failed to marshal a handshake message: " + err.Error())
 	}
 	if _, err := io.WriteString(w, preamble); err != nil {
 		return err

@@ -201,7 +201,7 @@ func (e *Endpoint) runLane(l *lane) {
 		c, err := e.reach(l)
 		if err == nil {
 			if said != "" {
-				e.o.Logger.Info("connected to a node again", "node", c.Peer.Tag)
+				e.o.Logger.Info("reconnected to a node", "node", c.Peer.Tag)
 			}
 			pause, said, failures = redialFirst, "", 0
 			err = e.send(l, c)
@@ -320,7 +320,7 @@ func (e *Endpoint) receive(c *Conn, take func(from uint64, message []byte)) {
 	for {
 		kind, body, err := c.Receive()
 		if err != nil {
-			e.o.Logger.Debug("connection of a node ended", "node", c.Peer.Tag, "err", err)
+			e.o.Logger.Debug("connection from a node ended", "node", c.Peer.Tag, "err", err)
 			return
 		}
 		if kind == kindPosted {

@@ -64,13 +64,13 @@ func TestPeers_ForgetsStaleErrors(t *testing.T) {
 
 		dialer.failing.Store(true)
 		a.Post(2, transport.Pulse, nil)
-		wantDown("after the Pulse lane has failed", true)
+		wantDown("after the Heartbeat lane has failed", true)
 
 		dialer.failing.Store(false)
 		if err := b.Greet(t.Context(), 1); err != nil {
 			t.Fatal(err)
 		}
-		wantDown("after the node has greeted", false)
+		wantDown("after a handshake from the node", false)
 
 		dialer.failing.Store(true)
 		a.Post(2, transport.Log, nil)

@@ -114,7 +114,7 @@ func (n *node) postUntilTaken(t *testing.T, to uint64, l transport.Lane, message
 	t.Helper()
 	for !n.Post(to, l, []byte(message)) {
 		if t.Context().Err() != nil {
-			t.Fatal("nobody takes the message")
+			t.Fatal("the message was never queued")
 		}
 	}
 }
@@ -232,7 +232,7 @@ func TestDialAddress_StrangersMayUseOpenServices(t *testing.T) {
 		t.Errorf("connected to %+v", c.Peer)
 	}
 	if _, err := b.DialAddress(t.Context(), a.address, "echo"); err == nil {
-		t.Error("a stranger may use any service")
+		t.Error("a node of another cluster could use a service that is not open")
 	}
 }
 
@@ -310,17 +310,17 @@ func TestClose_EndsEverything(t *testing.T) {
 	b.postUntilTaken(t, 1, transport.Log, "hello")
 	a.stop()
 	if _, _, err := c.Receive(); err == nil {
-		t.Error("the connection lives on")
+		t.Error("the connection is still open")
 	}
 	if _, err := b.Dial(t.Context(), 1, "echo"); err == nil {
-		t.Error("a closed endpoint greets")
+		t.Error("a closed endpoint accepts connections")
 	}
 	b.Close()
 	if _, err := b.Dial(t.Context(), 1, "echo"); err == nil {
 		t.Error("a closed endpoint dials")
 	}
 	if b.Post(1, transport.Log, nil) && b.Post(3, transport.Log, nil) {
-		t.Error("a closed endpoint takes messages")
+		t.Error("a closed endpoint queues messages")
 	}
 }
 
@@ -336,7 +336,7 @@ func TestPost_Gossip(t *testing.T) {
 	addresses[1], addresses[2] = a.address, b.address
 	a.Post(2, transport.Gossip, []byte("fine"))
 	if got := <-heard; got != "1: fine" {
-		t.Errorf("heard %q", got)
+		t.Errorf("received gossip %q", got)
 	}
 	if state := a.Peers()[0]; state.Connected || !state.LastSent.IsZero() {
 		t.Errorf("nothing of the log was sent, and the state is %+v", state)

@@ -117,7 +117,7 @@ func TestReader_TakesNoMemoryOnTheStrengthOfALength(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := r.Next(); err == nil {
-		t.Fatal("an entry")
+		t.Fatal("got an entry, want an error")
 	}
 	runtime.ReadMemStats(&after)
 	if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 1<<20 {

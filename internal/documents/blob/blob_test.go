@@ -64,7 +64,7 @@ func (m *machine) upload(t *rapid.T) {
 		must(t, err)
 	})
 	if _, known := m.uploads[n]; known || m.garbage[n] {
-		t.Fatalf("number %d is given out twice", n)
+		t.Fatalf("stream number %d was assigned twice", n)
 	}
 	place := 0
 	for part := range slices.Chunk(c, blob.ChunkBytes) {
@@ -124,7 +124,7 @@ func (m *machine) finish(t *rapid.T) {
 	m.update(t, func(tx *storage.WriteTx) {
 		for _, err := range []error{m.store.WriteChunk(tx, n, 0, []byte{1}), m.store.Abandon(tx, n)} {
 			if !errors.As(err, new(*blob.UploadError)) {
-				t.Fatalf("work on a finished upload: got %v", err)
+				t.Fatalf("operation on a finished upload: got %v, want an *UploadError", err)
 			}
 		}
 	})
@@ -298,7 +298,7 @@ func TestReader_ReadsRanges(t *testing.T) {
 			}
 		}
 		if _, err := r.Seek(-1, io.SeekStart); err == nil {
-			t.Error("a place before the beginning was taken")
+			t.Error("Seek accepted a negative offset")
 		}
 		_, err = r.Seek(0, io.SeekStart)
 		must(t, err)
@@ -323,7 +323,7 @@ func TestHash_IsBase64OfFortyFourCharacters(t *testing.T) {
 	}
 	for _, bad := range []string{"", text[1:], text + "=", "A" + text, fmt.Sprint("!", text[1:])} {
 		if _, ok := blob.ParseHash(bad); ok {
-			t.Errorf("%q was taken", bad)
+			t.Errorf("ParseHash accepted %q", bad)
 		}
 	}
 }

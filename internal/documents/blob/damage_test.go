@@ -76,8 +76,8 @@ func TestCheck_FindsPlantedDamage(t *testing.T) {
 	}
 	f("a chunk with another content", true, chunk(place(1, 0), content(2, blob.ChunkBytes)))
 	f("a chunk that is too short", false, chunk(place(1, 0), c[:100]))
-	f("a chunk behind the end", true, chunk(place(1, 2), c[:1]))
-	f("a chunk of no number", true, chunk(place(9, 0), c[:1]))
+	f("a chunk past the end", true, chunk(place(1, 2), c[:1]))
+	f("a chunk of an unknown stream", true, chunk(place(9, 0), c[:1]))
 	f("a missing chunk", false, func(tx *storage.WriteTx) error {
 		_, err := chunkTable().Delete(tx, place(1, 1))
 		return err
@@ -87,7 +87,7 @@ func TestCheck_FindsPlantedDamage(t *testing.T) {
 		must(t, err)
 		return tree.Put(number(1), []byte{1})
 	})
-	f("an entry that is no state", true, func(tx *storage.WriteTx) error {
+	f("a loose stream with an invalid state", true, func(tx *storage.WriteTx) error {
 		tree, err := tx.WriteTree("blob-loose")
 		must(t, err)
 		return tree.Put(number(5), []byte{7})

@@ -31,7 +31,7 @@ func wantRefusedOrSound(t *testing.T, r *replica, apply func(tx *storage.WriteTx
 		return over
 	})
 	if !errors.Is(err, over) && fault.Of(err) != fault.Corrupt {
-		t.Fatalf("kind of %v", err)
+		t.Fatalf("got %v, want an error of kind corrupt", err)
 	}
 }
 

@@ -53,7 +53,7 @@ func TestAddConflict_MatchesModel(t *testing.T) {
 				})
 				for _, v := range states[id] {
 					if changevector.Compare(vectorOf(t, v), vectorOf(t, d.ChangeVector)) != changevector.Before {
-						t.Fatalf("%s does not have all of %s", d.ChangeVector, v)
+						t.Fatalf("%s does not descend from %s", d.ChangeVector, v)
 					}
 				}
 				if resolved := d.Flags&docstore.Resolved != 0; resolved != (len(states[id]) > 1) {
@@ -340,7 +340,7 @@ func TestByID_HasDocumentsInConflict(t *testing.T) {
 				got = append(got, d.ID)
 			}
 			if !slices.Equal(got, all[i:]) {
-				t.Errorf("behind %q there are %q, want %q", after, got, all[i:])
+				t.Errorf("after %q: got %q, want %q", after, got, all[i:])
 			}
 		}
 	})

@@ -28,13 +28,13 @@ func TestConsumers_DamageIsFound(t *testing.T) {
 		must(t, env.View(func(tx *storage.ReadTx) error {
 			for _, err := range store.Consumers(tx) {
 				if (err == nil) != c.readable || err != nil && fault.Of(err) != fault.Corrupt {
-					t.Errorf("%s: reading says %v", name, err)
+					t.Errorf("%s: Consumers returned %v", name, err)
 				}
 			}
 			found := 0
 			for err := range store.Check(tx) {
 				if found++; fault.Of(err) != fault.Corrupt {
-					t.Errorf("%s: the check says %v", name, err)
+					t.Errorf("%s: Check returned %v", name, err)
 				}
 			}
 			if found != 1 {

@@ -230,7 +230,7 @@ func TestFeed_TellsOfEachChangeOnce(t *testing.T) {
 				there[strings.ToLower(d.ID)] = true
 			}
 			if diff := cmp.Diff(f.documents, there); diff != "" {
-				t.Fatalf("documents that the feed tells of (-got +want):\n%s", diff)
+				t.Fatalf("documents according to the feed (-got +want):\n%s", diff)
 			}
 			return nil
 		}))

@@ -165,7 +165,7 @@ func wantTold(t *rapid.T, told []changes.Change, old, now map[string]int64, ops 
 	for _, c := range told {
 		if c, ok := c.(changes.Counter); ok {
 			if _, twice := got[c.Name]; twice || c.Value != now[c.Name] {
-				t.Fatalf("told %+v, the value is %d", c, now[c.Name])
+				t.Fatalf("got event %+v, but the value is %d", c, now[c.Name])
 			}
 			got[c.Name] = c.Act
 		}
@@ -184,7 +184,7 @@ func wantTold(t *rapid.T, told []changes.Change, old, now map[string]int64, ops 
 		}
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
-		t.Fatalf("told (-want +got):\n%s", diff)
+		t.Fatalf("events (-want +got):\n%s", diff)
 	}
 }
 
@@ -222,7 +222,7 @@ func (h *household) wantSame(t *rapid.T) {
 				parse(t, doc.Extensions.Counters, &names)
 			}
 			if !slices.Equal(names, slices.Sorted(maps.Keys(want))) {
-				t.Fatalf("document %s tells of %q, has %v", id, names, want)
+				t.Fatalf("document %s lists %q, but has %v", id, names, want)
 			}
 		}
 		for id, want := range h.revisions {

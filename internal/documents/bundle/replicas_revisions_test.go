@@ -155,7 +155,7 @@ func TestReplicas_RemovedRevisionsStayRemoved(t *testing.T) {
 		for _, want := range []int{0, 2} {
 			done, err := b.store.Forget(tx, bundle.UptoEtag(1e9), 100)
 			if err != nil || done.RemovedRevisions != want {
-				t.Errorf("%d traces were removed, want %d; %v", done.RemovedRevisions, want, err)
+				t.Errorf("purged %d removal records, want %d; %v", done.RemovedRevisions, want, err)
 			}
 			if err := b.store.Settle(tx, known); err != nil {
 				return err

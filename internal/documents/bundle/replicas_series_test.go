@@ -359,6 +359,6 @@ func TestApply_WhileTheDocumentIsInConflict(t *testing.T) {
 	b.put(t, id)
 	b.check(t)
 	if got := b.lists(t, id); got != `["likes"]["heartrate"]` {
-		t.Errorf("the document tells of %s", got)
+		t.Errorf("the document lists %s", got)
 	}
 }

@@ -188,7 +188,7 @@ func settle(t rapid.TB, replicas []*replica) {
 			return
 		}
 	}
-	t.Fatal("the replicas go on sending each other rows")
+	t.Fatal("the replicas do not converge")
 }
 
 // lists returns a document's lists of counters and time series.
@@ -243,7 +243,7 @@ func TestReplicas_AgreeOnCounters(t *testing.T) {
 					rt.Fatalf("counters of %s:\n%s", id, diff)
 				}
 				if a, b := replicas[0].lists(rt, id), r.lists(rt, id); a != b {
-					rt.Fatalf("%s tells of %s and of %s", id, a, b)
+					rt.Fatalf("%s lists %s on one replica and %s on another", id, a, b)
 				}
 			}
 		}
@@ -264,7 +264,7 @@ func TestReplicas_DeletedDocumentTakesItsCounters(t *testing.T) {
 	a.delete(t, "users/1")
 	b.count(t, "users/1", counter.Op{Act: counter.Increment, Name: "likes", Value: 7})
 	if got := a.counters(t, "users/1"); len(got) > 0 {
-		t.Errorf("a document that is not there has %v", got)
+		t.Errorf("a deleted document has the counters %v", got)
 	}
 	for _, row := range old {
 		a.apply(t, row) // a repeated delivery
@@ -277,7 +277,7 @@ func TestReplicas_DeletedDocumentTakesItsCounters(t *testing.T) {
 			t.Errorf("-want +got:\n%s", diff)
 		}
 		if r.lists(t, "users/1") != `["likes"]` {
-			t.Errorf("the document tells of %s", r.lists(t, "users/1"))
+			t.Errorf("the document lists %s", r.lists(t, "users/1"))
 		}
 		r.check(t)
 	}
@@ -304,13 +304,13 @@ func TestApplyCounters_AddsNothingOfItsOwn(t *testing.T) {
 	sent, document := vector(a)
 	items := a.feed(t, 0)
 	if !b.apply(t, items...) || b.apply(t, items...) {
-		t.Error("items change something once")
+		t.Error("want the items to change the replica the first time only")
 	}
 	if group, got := vector(b); group != sent || got != document {
 		t.Errorf("got %s, and the document %s; want %s and %s", group, got, sent, document)
 	}
 	b.count(t, "users/1", counter.Op{Act: counter.Increment, Name: "x", Value: 1})
 	if got, _ := vector(b); len(got) <= len(sent) {
-		t.Errorf("after a write here %s does not say what came from elsewhere", got)
+		t.Errorf("after a local write, the vector %s lacks the replicated entry", got)
 	}
 }

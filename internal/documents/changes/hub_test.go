@@ -208,12 +208,12 @@ func TestHub_MatchesNaive(t *testing.T) {
 					t.Fatal(err)
 				}
 				if len(list) > 0 && !rung {
-					t.Fatalf("nobody rang for %v", list)
+					t.Fatalf("Ready was not signaled for %v", list)
 				}
 				var got []changes.Change
 				got = append(got, list...)
 				if diff := cmp.Diff(models[i].told, got); diff != "" {
-					t.Fatalf("subscription %d was told (-want +got):\n%s", i, diff)
+					t.Fatalf("subscription %d received (-want +got):\n%s", i, diff)
 				}
 				models[i].told, models[i].outdated, last = nil, false, list
 			},
@@ -246,7 +246,7 @@ func TestSubscription_OverflowIsToldAndFinal(t *testing.T) {
 	}
 	got, err := other.Take(nil)
 	if err != nil || len(got) != 2 {
-		t.Errorf("the other one was told %v, %v", got, err)
+		t.Errorf("the other subscription received %v, %v", got, err)
 	}
 }
 
@@ -272,7 +272,7 @@ func TestHub_IsSafeBesideItself(t *testing.T) {
 				must(t, s.Do(changes.Command{ID: 3, End: i%2 == 0, Watch: changes.Watch{Kind: changes.AllIndexes}}))
 				<-s.Ready()
 				if list, err := s.Take(nil); err != nil || len(list) < 3 {
-					t.Errorf("told %v, %v", list, err)
+					t.Errorf("received %v, %v", list, err)
 				}
 				s.WatchesOperation(1)
 				hub.Leave(s)
@@ -302,7 +302,7 @@ func TestHub_CaseDoesNotMatter(t *testing.T) {
 		must(t, s.Do(changes.Command{ID: 1, Watch: w}))
 		hub.Publish([]changes.Change{c})
 		if list, err := s.Take(nil); err != nil || len(list) != 2 {
-			t.Errorf("%+v was told %v, %v", w, list, err)
+			t.Errorf("%+v received %v, %v", w, list, err)
 		}
 	}
 	doc := changes.Document{ID: "Users/ÄB", Collection: "Users"}

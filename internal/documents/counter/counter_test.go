@@ -136,7 +136,7 @@ func TestMerge_StopsAtTheBound(t *testing.T) {
 		}
 	}
 	if _, err := a.do(t, "d", counter.Op{Act: counter.Increment, Name: "n", Value: 1}); err == nil {
-		t.Fatal("an increment away from the bounds was taken")
+		t.Fatal("an increment further out of range was accepted")
 	}
 	if out := a.must(t, "d", counter.Op{Act: counter.Increment, Name: "n", Value: -15}); out.Total != math.MaxInt64-5 {
 		t.Fatalf("got %d", out.Total)
@@ -151,7 +151,7 @@ func TestDo_RefusesWhatCannotBe(t *testing.T) {
 	refused := func(op counter.Op) {
 		t.Helper()
 		if _, err := r.do(t, "d", op); err == nil || r.etag != 0 {
-			t.Errorf("%+v was taken", op)
+			t.Errorf("%+v was accepted", op)
 		}
 	}
 	refused(counter.Op{Act: counter.Increment})
@@ -162,7 +162,7 @@ func TestDo_RefusesWhatCannotBe(t *testing.T) {
 	refused(counter.Op{Act: counter.Merge, Name: "n", Parts: counter.Parts{{Copy: "B-y", First: 1, Last: 1, Removed: 2}}})
 	refused(counter.Op{Act: counter.Merge, Name: "n", Parts: counter.Parts{{Copy: "C", First: 1, Last: 1}, {Copy: "B", First: 1, Last: 1}}})
 	if out := r.must(t, "d", counter.Op{Act: counter.Delete, Name: strings.Repeat("x", 5000)}); out.Changed {
-		t.Error("a delete of what cannot be changed something")
+		t.Error("deleting an invalid name changed something")
 	}
 	// 768 bytes in lower case
 	r.must(t, "d", counter.Op{Act: counter.Increment, Name: strings.Repeat("Ⱥ", counter.NameBytesMax/2), Value: 1})

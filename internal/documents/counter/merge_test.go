@@ -66,7 +66,7 @@ func TestMerge_LosesNothingAndDoublesNothing(t *testing.T) {
 				copies[i].must(t, document, counter.Op{Act: counter.Delete, Name: name})
 				remove(models[i])
 			},
-			"tell": func(t *rapid.T) {
+			"send": func(t *rapid.T) {
 				from, to := any(t), any(t)
 				for _, c := range copies[from].known(t, document) {
 					copies[to].must(t, document, counter.Op{Act: counter.Merge, Name: c.Name, Parts: c.Parts})
@@ -109,8 +109,8 @@ func wantLaws(t *rapid.T, a, b, c counter.Parts) {
 			t.Fatalf("%s: %+v\n%+v\n%+v\ngives %s", law, a, b, c, cmp.Diff(x, y))
 		}
 	}
-	same("commutes", merge(a, b), merge(b, a))
-	same("associates", merge(merge(a, b), c), merge(a, merge(b, c)))
-	same("may be repeated", merge(merge(a, b), b), merge(a, b))
-	same("keeps itself", merge(a, a), a)
+	same("commutative", merge(a, b), merge(b, a))
+	same("associative", merge(merge(a, b), c), merge(a, merge(b, c)))
+	same("repeated merge", merge(merge(a, b), b), merge(a, b))
+	same("idempotent", merge(a, a), a)
 }

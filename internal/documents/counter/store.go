@@ -25,7 +25,7 @@ type Store struct {
 
 // New returns the counter store of the replica with the given ID; see Part.Copy.
 func New(copyID string) *Store {
-	invariant.Assert(copyID != "", "counters need to know whose they are")
+	invariant.Assert(copyID != "", "a counter store needs a replica ID")
 	return &Store{copyID: copyID, writerID: func() string { return copyID }, groups: newGroups()}
 }
 

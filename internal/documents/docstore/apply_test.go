@@ -279,7 +279,7 @@ func TestApply_AllCopiesEndWithTheSame(t *testing.T) {
 			want := all[0].text(t)
 			for _, r := range all[1:] {
 				if got := r.text(t); got != want {
-					t.Fatalf("one copy has\n%s\nanother\n%s", want, got)
+					t.Fatalf("one replica has\n%s\nand another\n%s", want, got)
 				}
 			}
 		})

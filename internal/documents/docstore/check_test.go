@@ -113,27 +113,27 @@ func TestCheck_FindsPlantedDamage(t *testing.T) {
 			return documents().Put(tx, fields)
 		}
 	}
-	g("an id of another key", "not its id in lower case", field(1, []byte("Users/2")))
-	g("an id that is none", "no document can have its id", func(tx *storage.WriteTx) error {
+	g("an ID that does not match its key", "not its id in lower case", field(1, []byte("Users/2")))
+	g("an invalid ID", "no document can have its id", func(tx *storage.WriteTx) error {
 		fields := fieldsOf(t, f)
 		fields[0], fields[1], fields[2] = []byte("a\\b"), []byte("a\\b"), binary.BigEndian.AppendUint64(nil, 3)
 		return documents().Put(tx, fields)
 	})
 	g("an etag from the future", "etag 99 was never given", field(2, binary.BigEndian.AppendUint64(nil, 99)))
 	g("no etag", "etag 0 was never given", field(2, make([]byte, 8)))
-	g("a change vector that is none", "its change vector is none", field(3, []byte("x")))
+	g("an invalid change vector", "its change vector is none", field(3, []byte("x")))
 	g("a short time", "have 8 and 7 bytes", field(4, make([]byte, 7)))
 	g("short flags", "flags and lists of 3 bytes", field(5, make([]byte, 3)))
-	g("flags that tell of a list that is not there", "flags and lists of 4 bytes", field(5, []byte{0, 0, 0, byte(docstore.HasCounters)}))
-	g("a list that the flags do not tell of", "flags and lists of 7 bytes", field(5, []byte("\x00\x00\x00\x00\x02[]")))
-	g("a collection of another key", "the key of its collection", field(7, []byte("People")))
-	g("a body that is none", `document "Users/1"`, field(8, []byte("{}")))
+	g("a flag without its list", "flags and lists of 4 bytes", field(5, []byte{0, 0, 0, byte(docstore.HasCounters)}))
+	g("a list without its flag", "flags and lists of 7 bytes", field(5, []byte("\x00\x00\x00\x00\x02[]")))
+	g("a collection that does not match its key", "the key of its collection", field(7, []byte("People")))
+	g("an invalid body", `document "Users/1"`, field(8, []byte("{}")))
 	g("a larger body", "record says", field(8, mustParse(t, `{"long":"long long long long long long long long long"}`)))
-	g("a tombstone of a living document", "there is a document of the same id", func(tx *storage.WriteTx) error {
+	g("a tombstone of an existing document", "there is a document of the same id", func(tx *storage.WriteTx) error {
 		fields := fieldsOf(t, f)[:8]
 		return tombstones().Put(tx, fields)
 	})
-	g("a document that nobody counted", "no record", func(tx *storage.WriteTx) error {
+	g("a document without a collection record", "no record", func(tx *storage.WriteTx) error {
 		tree, err := tx.WriteTree("collections")
 		if err == nil {
 			_, err = tree.Delete([]byte("users"))

@@ -203,7 +203,7 @@ func (o *orders) train() {
 			return
 		}
 	}
-	o.t.Fatal("no dictionary for data that none fits")
+	o.t.Fatal("no new dictionary was trained for the changed data")
 }
 
 // dictionaries returns the IDs of the stored dictionaries.

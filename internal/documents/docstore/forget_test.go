@@ -41,7 +41,7 @@ func TestForget_NeverTellsLessThanBefore(t *testing.T) {
 	forget(3, 9)
 	f.MustView(t, func(tx storage.Tx) {
 		if changed, err := f.store.CollectionChanged(tx, "A", 4); !changed || err != nil {
-			t.Errorf("a document has left the collection since, and nobody knows: %v", err)
+			t.Errorf("CollectionChanged missed a purged departure: %v", err)
 		}
 	})
 }

@@ -110,7 +110,7 @@ func TestGone_FollowersKnowWhatThereIs(t *testing.T) {
 				})
 			},
 			"follow": func(t *rapid.T) {
-				f.MustView(t, func(tx storage.Tx) { followers[rapid.IntRange(0, 2).Draw(t, "who")].follow(t, f.store, tx) })
+				f.MustView(t, func(tx storage.Tx) { followers[rapid.IntRange(0, 2).Draw(t, "reader")].follow(t, f.store, tx) })
 			},
 		})
 		f.MustView(t, func(tx storage.Tx) {

@@ -125,7 +125,7 @@ func (s *machine) extend(t *rapid.T, tx *storage.WriteTx) {
 func (s *machine) takeEtag(t *rapid.T, tx *storage.WriteTx) {
 	s.etag++
 	if etag, vector, err := s.store.TakeEtag(tx); etag != s.etag || string(vector) != s.nextVector() || err != nil {
-		t.Fatalf("take an etag: got %d, %q, %v, want %d", etag, vector, err, s.etag)
+		t.Fatalf("allocate an etag: got %d, %q, %v, want %d", etag, vector, err, s.etag)
 	}
 }
 
@@ -250,7 +250,7 @@ func (s *machine) wantSame(t *rapid.T, tx storage.Tx) {
 	since := func(d docstore.Document) bool { return d.Etag > after }
 	wantSeq(t, "newest", s.store.Newest(tx), s.sorted(everything, newest))
 	skip := rapid.IntRange(0, 4).Draw(t, "skip")
-	wantSeq(t, "newest past some", s.store.NewestPast(tx, "", skip), tail(s.sorted(everything, newest), skip))
+	wantSeq(t, "newest with skip", s.store.NewestPast(tx, "", skip), tail(s.sorted(everything, newest), skip))
 	wantSeq(t, "since", s.store.Since(tx, after, 0), s.sorted(since, byEtag))
 	wantSeq(t, "since, 2 at most", s.store.Since(tx, after, 2), head(s.sorted(since, byEtag), 2))
 	wantSeq(t, "all by id", s.store.ByPrefix(tx, docstore.PrefixQuery{}), s.sorted(everything, byID))
@@ -258,7 +258,7 @@ func (s *machine) wantSame(t *rapid.T, tx storage.Tx) {
 	wantSeq(t, "users by id", s.store.ByPrefix(tx, docstore.PrefixQuery{Prefix: "Users/"}), s.sorted(users, byID))
 	for _, c := range []string{"USERS", "orders", "@empty", "none"} {
 		wantSeq(t, "newest of "+c, s.store.NewestPast(tx, c, 0), s.sorted(has(c), newest))
-		wantSeq(t, "newest of "+c+" past some", s.store.NewestPast(tx, c, skip), tail(s.sorted(has(c), newest), skip))
+		wantSeq(t, "newest of "+c+" with skip", s.store.NewestPast(tx, c, skip), tail(s.sorted(has(c), newest), skip))
 		in := func(d docstore.Document) bool { return since(d) && has(c)(d) }
 		wantSeq(t, "collection "+c, s.store.InCollection(tx, c, after), s.sorted(in, byEtag))
 		wantSeq(t, "tombstones of "+c, s.store.TombstonesInCollection(tx, c, after), s.sortedTombstones(c, after))

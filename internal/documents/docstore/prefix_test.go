@@ -55,13 +55,13 @@ func TestDeletePrefix(t *testing.T) {
 			t.Errorf("got %d, %v, want 2", n, err)
 		}
 		if _, err := f.store.DeletePrefix(tx, ""); !errors.As(err, new(*docstore.InvalidIDError)) {
-			t.Errorf("of nothing: got error %v, want an *InvalidIDError", err)
+			t.Errorf("empty prefix: got error %v, want an *InvalidIDError", err)
 		}
 		return nil
 	})
 	got := f.ids(func(tx storage.Tx) iter.Seq2[docstore.Document, error] { return f.store.Newest(tx) })
 	if diff := cmp.Diff(got, []string{"orders/1", "users"}); diff != "" {
-		t.Errorf("left (-got +want):\n%s", diff)
+		t.Errorf("remaining documents (-got +want):\n%s", diff)
 	}
 	if got := f.stats(); got.Tombstones != 2 || got.LastEtag != 6 {
 		t.Errorf("got %+v, want 2 tombstones and etag 6", got)

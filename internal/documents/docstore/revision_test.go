@@ -108,7 +108,7 @@ func (s *trail) put(t *rapid.T, tx *storage.WriteTx, id string) {
 	_, err := s.store.Put(tx, docstore.Put{ID: id, Data: mustParse(t, text), SaveBefore: before})
 	if before && d.id == "" {
 		if !errors.As(err, new(*docstore.UnsavedError)) {
-			t.Fatalf("a revision of what is not there: %v", err)
+			t.Fatalf("SaveBefore on a missing document: %v", err)
 		}
 		return
 	}
@@ -173,7 +173,7 @@ func (s *trail) save(t *rapid.T, tx *storage.WriteTx, id string) {
 	switch {
 	case !exists:
 		if err == nil {
-			t.Fatalf("saved a revision of %q, which is not there", id)
+			t.Fatalf("saved a revision of %q, which does not exist", id)
 		}
 		return
 	case d.flags&docstore.HasRevisions == 0:

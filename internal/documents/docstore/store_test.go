@@ -100,7 +100,7 @@ func (f *fixture) put(id, text string, e docstore.Expected) (d docstore.Document
 	f.MustUpdate(f.t, func(tx *storage.WriteTx) error {
 		before := f.contents(tx)
 		if d, err = f.store.Put(tx, docstore.Put{ID: id, Data: data, Expected: e}); err != nil && f.contents(tx) != before {
-			f.t.Errorf("put %q was refused after it had written: %v", id, err)
+			f.t.Errorf("put %q was rejected but changed the store: %v", id, err)
 		}
 		return nil
 	})
@@ -242,7 +242,7 @@ func TestPut_RefusesIDs(t *testing.T) {
 		t.Errorf("got error %v, want an *IdentityIDError", err)
 	}
 	if got := f.stats(); got != (docstore.Stats{}) {
-		t.Errorf("refused puts left %+v", got)
+		t.Errorf("rejected puts left %+v", got)
 	}
 }
 

@@ -41,7 +41,7 @@ func TestWriter_CompressesLongTextsInOrder(t *testing.T) {
 	defer frames.Close()
 	for _, r := range []io.Reader{one, frames} {
 		if got, err := io.ReadAll(r); err != nil || !bytes.Equal(got, write(dump.Plain).Bytes()) {
-			t.Errorf("%T gave %d bytes that are not the text: %v", r, len(got), err)
+			t.Errorf("%T returned %d bytes that differ from the plain text: %v", r, len(got), err)
 		}
 	}
 }

@@ -135,7 +135,7 @@ func TestNext_StopsAtTooManyBadItems(t *testing.T) {
 		t.Fatalf("got %d items and %v, want 2 and the error of item 3 in line 4", len(got), err)
 	}
 	if got, err = rest(r); len(got) != 1 || err != nil { // the caller can continue after the error
-		t.Errorf("behind it: got %d items and %v, want 1", len(got), err)
+		t.Errorf("after the error: got %d items and %v, want 1", len(got), err)
 	}
 }
 
@@ -169,14 +169,14 @@ func TestNext_CutAnywhere(t *testing.T) {
 				if c == dump.Plain && n == file.Len()-1 {
 					continue // only the final newline is missing
 				}
-				t.Fatalf("%s cut behind %d of %d bytes: got %v", c, n, file.Len(), err)
+				t.Fatalf("%s truncated after %d of %d bytes: got %v", c, n, file.Len(), err)
 			}
 			flushed := 0
 			for flushed < len(ends) && ends[flushed] <= n {
 				flushed++
 			}
 			if len(got) < flushed {
-				t.Fatalf("%s cut behind %d bytes: got %d items, and %d were flushed", c, n, len(got), flushed)
+				t.Fatalf("%s truncated after %d bytes: got %d items, and %d were flushed", c, n, len(got), flushed)
 			}
 		}
 	}
@@ -229,7 +229,7 @@ func TestNext_SaysThatCompressedDataIsDamaged(t *testing.T) {
 	}
 	_, err = dump.Open(strings.NewReader("\x1f\x8b"), dump.ReadOptions{})
 	if _, ok := errors.AsType[*dump.CutError](err); !ok {
-		t.Errorf("got %v, want a CutError", err)
+		t.Errorf("got %v, want a TruncatedError", err)
 	}
 }
 
@@ -242,7 +242,7 @@ func TestSkipTo_RefusesMarksOfOtherFiles(t *testing.T) {
 			t.Errorf("%s: got %v, want a MarkError", m, err)
 		}
 		if _, again := r.Next(); again == nil {
-			t.Errorf("%s: the reader goes on", m)
+			t.Errorf("%s: Next succeeded after the failed SkipTo", m)
 		}
 	}
 	for _, text := range []string{"", "1", ":", "1:", "-1:0", "1:-1", "01:1", "1:1:1", "a:b", "+1:1"} {
@@ -283,7 +283,7 @@ func TestWriter_KeepsItsFirstError(t *testing.T) {
 	check(t, w.Close())
 	check(t, w.Close())
 	if err := w.AddText(dump.Documents, text); fault.Of(err) != fault.Unavailable {
-		t.Errorf("Add behind Close: %v", err)
+		t.Errorf("Add after Close: %v", err)
 	}
 }
 

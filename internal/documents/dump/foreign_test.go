@@ -231,7 +231,7 @@ func TestPostgres_RemovesWhatItsToolsAdd(t *testing.T) {
 	wantRefused(t, " row_to_json\n-----\n {\"id\":1}\n {\"id\":x}\n", detect, "line 4, column 8")
 	late := convertFrom(strings.NewReader(strings.Repeat(`{"s":"`+strings.Repeat("x", 999)+"\"}\n", 70)+`{"s":"\\"a"}`), detect, dump.Mark{}, func(dump.Mark, int) {})
 	if !strings.Contains(message(late.err), "postgresql-copy") {
-		t.Errorf("a quote behind the sample: got %v", late.err)
+		t.Errorf("an escaped quote after the sample: got %v", late.err)
 	}
 }
 

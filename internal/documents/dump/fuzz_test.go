@@ -102,7 +102,7 @@ func FuzzDump(f *testing.F) {
 			return
 		}
 		if err == nil && !json.Valid(file) && r.Report().Bad == 0 && r.Report().UnknownCount == 0 {
-			t.Fatalf("read %d items from what is no JSON", len(got))
+			t.Fatalf("read %d items from invalid JSON", len(got))
 		}
 		var members map[string]json.RawMessage
 		var want []json.RawMessage
@@ -129,7 +129,7 @@ func FuzzLines(f *testing.F) {
 			return
 		}
 		if err != nil {
-			t.Fatalf("lines have no errors but bad items: %v", err)
+			t.Fatalf("JSON Lines must only fail with bad items: %v", err)
 		}
 		var want []thing
 		for line := range bytes.Lines(bytes.TrimPrefix(file, []byte("\xEF\xBB\xBF"))) {

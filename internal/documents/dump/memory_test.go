@@ -162,7 +162,7 @@ func TestReader_GivesMemoryBack(t *testing.T) {
 		runtime.GC()
 		runtime.ReadMemStats(&after)
 		if grown := int64(after.HeapInuse) - int64(before.HeapInuse); grown > 8<<20 {
-			t.Errorf("%s: behind a document of 32 MiB, %d bytes are held", form, grown)
+			t.Errorf("%s: after a document of 32 MiB, %d bytes are held", form, grown)
 		}
 		runtime.KeepAlive(r)
 		runtime.KeepAlive(file)

@@ -97,7 +97,7 @@ func TestDump_ToleratesOtherMembers(t *testing.T) {
 		t.Errorf("report %+v", report)
 	}
 	if at := report.Unknown[0].At; file[at.Off:at.Off+5] != `"New"` || at.Line != 1 || at.Col != at.Off+1 {
-		t.Errorf("New is said to be at %s", at)
+		t.Errorf("New is reported at %s", at)
 	}
 	if !cmp.Equal(report.MembersInFile, []string{"Indexes", "Docs", "DatabaseRecord", "Identities"}) {
 		t.Errorf("members %q", report.MembersInFile)
@@ -148,7 +148,7 @@ func TestReader_PositionsOfItems(t *testing.T) {
 		t.Error("Close is not idempotent")
 	}
 	if _, err := r.Next(); err == nil {
-		t.Error("Next behind Close gives an item")
+		t.Error("Next returned an item after Close")
 	}
 }
 

@@ -181,7 +181,7 @@ func resumes(t *rapid.T, file []byte, want []thing) {
 	got, err := rest(second)
 	check(t, err)
 	if diff := cmp.Diff(got, append([]thing(nil), want[n:]...)); diff != "" {
-		t.Fatalf("behind mark %s: (-got +want)\n%s", mark, diff)
+		t.Fatalf("after mark %s: (-got +want)\n%s", mark, diff)
 	}
 	if second.Mark() != (dump.Mark{Items: int64(len(want)), Off: second.Mark().Off}) {
 		t.Fatalf("the mark at the end is %s, want %d items", second.Mark(), len(want))

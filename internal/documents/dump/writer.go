@@ -61,7 +61,7 @@ func (d *Writer) Add(kind Kind, appendJSON func(dst []byte) []byte) error {
 	d.out.block = appendJSON(d.out.block)
 	if invariant.Enabled {
 		doc, err := jsondoc.Parse(d.out.block[before:])
-		invariant.Assert(err == nil && doc.Root().Kind() == jsondoc.Object, "an item that is no object of JSON: %v", err)
+		invariant.Assert(err == nil && doc.Root().Kind() == jsondoc.Object, "item is not a JSON object: %v", err)
 	}
 	d.first = false
 	d.count[kind]++
@@ -78,8 +78,8 @@ func (d *Writer) enter(kind Kind) {
 	if kind == d.kind && kind != DatabaseRecord {
 		return
 	}
-	invariant.Assert(kind.Member() != "", "items of kind %s are in no dump", kind)
-	invariant.Assert(!d.done.Has(kind), "items of kind %s come again", kind)
+	invariant.Assert(kind.Member() != "", "dumps have no member for items of kind %s", kind)
+	invariant.Assert(!d.done.Has(kind), "items of kind %s are not consecutive", kind)
 	d.leave()
 	d.out.block = append(d.out.block, ",\n\""+kind.Member()+`":`...)
 	if kind != DatabaseRecord {

@@ -73,14 +73,14 @@ func (b *Builder) Append(e Entry) bool {
 	if b.Bytes() <= SegmentBytesMax {
 		return true
 	}
-	invariant.Assert(saved.head.entries > 0, "an empty segment has room for every entry")
+	invariant.Assert(saved.head.entries > 0, "an entry does not fit into an empty segment")
 	*b = saved
 	return false
 }
 
 // AppendTo appends the encoded segment to dst. The segment must not be empty.
 func (b *Builder) AppendTo(dst []byte) []byte {
-	invariant.Assert(b.head.entries > 0, "a segment has entries")
+	invariant.Assert(b.head.entries > 0, "the segment is empty")
 	h := b.head
 	h.columns, h.tags, h.bits = len(b.columns), len(b.tags), b.bits.bits
 	dst = appendHead(dst, h)
@@ -173,7 +173,7 @@ func (b *Builder) writeShape(values, tag int) {
 
 func (b *Builder) writeTime(at Instant) {
 	step := int64(at - b.head.end())
-	invariant.Assert(step >= 0, "entries of a segment stand in order")
+	invariant.Assert(step >= 0, "entries of a segment are out of order")
 	change := step - b.head.step
 	b.head.span += step
 	b.head.step = step

@@ -93,7 +93,7 @@ func TestKey_SortsAsTimesDo(t *testing.T) {
 	}
 	for _, bad := range []string{"", "1234567", "\xff2345678", strings.Repeat("\x80", 300)} {
 		if _, err := timeseries.DecodeKey([]byte(bad)); err == nil {
-			t.Errorf("took %q", bad)
+			t.Errorf("accepted %q", bad)
 		}
 	}
 	if got := start.String(); got != "2024-01-02T03:04:05.6780000Z" || timeseries.InstantOf(start.Time()) != start {

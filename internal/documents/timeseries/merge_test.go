@@ -130,7 +130,7 @@ func TestMerge_LastWriteWinsEverywhere(t *testing.T) {
 		told(entry)
 	}
 	if got := store.all(t)[0].Round; got != 2 {
-		t.Errorf("two of five writes were less than what was there, the round is %d", got)
+		t.Errorf("got round %d, want 2: two of the five writes were less than the stored value", got)
 	}
 	_, err := s.Delete(start, start)
 	must(t, err)
@@ -294,7 +294,7 @@ func TestIncrement_RefusesWhatDoesNotAddUp(t *testing.T) {
 	f := func(node string, e timeseries.Entry) {
 		t.Helper()
 		if _, err := s.Increment(node, []timeseries.Entry{e}); err == nil {
-			t.Errorf("took %+v of node %.10q", e, node)
+			t.Errorf("accepted %+v of node %.10q", e, node)
 		}
 	}
 	f("A", timeseries.Entry{At: start, Values: []float64{math.NaN()}})
@@ -305,6 +305,6 @@ func TestIncrement_RefusesWhatDoesNotAddUp(t *testing.T) {
 	f(string(make([]byte, 250)), timeseries.Entry{At: start, Values: []float64{1}})
 	plain := timeseries.NewSeries(&memory{}, timeseries.Plain)
 	if _, err := plain.Increment("A", []timeseries.Entry{{At: start, Values: []float64{1}}}); err == nil {
-		t.Error("a plain series took an increment")
+		t.Error("a plain series accepted an increment")
 	}
 }

@@ -156,14 +156,14 @@ func TestConfiguration_NamesValuesOnce(t *testing.T) {
 	var c timeseries.Configuration
 	must(t, c.NameValues("Users", "HR", []string{"bpm"}, false))
 	if err := c.NameValues("users", "hr", []string{"x"}, false); err == nil {
-		t.Error("changed names without being told to")
+		t.Error("changed the names without update")
 	}
 	must(t, c.NameValues("users", "hr", []string{"x", "y"}, true))
 	if diff := cmp.Diff(map[string]map[string][]string{"Users": {"HR": {"x", "y"}}}, c.NamedValues); diff != "" {
 		t.Error(diff)
 	}
 	if c.NameValues("A", "b", make([]string, 33), false) == nil || c.NameValues("A", "c", []string{""}, false) == nil {
-		t.Error("took names that no value can have")
+		t.Error("accepted invalid value names")
 	}
 }
 
@@ -228,7 +228,7 @@ func TestInterval_JSON(t *testing.T) {
 	for _, bad := range []string{`5`, `"x"`, `"24:00:00"`, `"00:60:00"`, `"1.-5:00:00"`, `"-00:00:01"`} {
 		var i timeseries.Interval
 		if json.Unmarshal([]byte(bad), &i) == nil {
-			t.Errorf("took %s", bad)
+			t.Errorf("accepted %s", bad)
 		}
 	}
 	var u timeseries.Unit
@@ -273,7 +273,7 @@ func TestName_Rules(t *testing.T) {
 		}
 	}
 	if timeseries.Identity("Hr") != timeseries.Identity("hR") {
-		t.Error("case counts")
+		t.Error("names are case-sensitive")
 	}
 	rollup := timeseries.RollupName("HR", "ByHour")
 	name, by, ok := timeseries.SplitRollup(rollup)
@@ -281,6 +281,6 @@ func TestName_Rules(t *testing.T) {
 		t.Error(rollup, name, by, ok)
 	}
 	if _, _, ok := timeseries.SplitRollup("HR"); ok || !timeseries.IsRollup(rollup) {
-		t.Error("a raw name is no rollup's")
+		t.Error("raw and rollup names are confused")
 	}
 }

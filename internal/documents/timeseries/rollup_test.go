@@ -192,7 +192,7 @@ func TestConfiguration_Rules(t *testing.T) {
 	other := minute
 	other.Frame.Millis++
 	if month.Mark() == minute.Mark() || other.Mark() == minute.Mark() || minute.Mark() == 0 {
-		t.Error("marks do not tell rules apart")
+		t.Error("fingerprints do not distinguish the rules")
 	}
 	c.Disabled = true
 	f("HR", timeseries.Rule{}, "", "")

@@ -208,7 +208,7 @@ func TestBuilder_RefusesBeyondBounds(t *testing.T) {
 	var b timeseries.Builder
 	b.Append(timeseries.Entry{At: start, Values: []float64{1}})
 	if b.Append(timeseries.Entry{At: start + timeseries.SpanMax + 1, Values: []float64{1}}) {
-		t.Error("took an entry beyond the span")
+		t.Error("accepted an entry beyond the span")
 	}
 	for i := range timeseries.TagsMax + 1 {
 		e := timeseries.Entry{At: start + timeseries.Instant(i) + 1, Values: []float64{1}, Tag: fmt.Sprint(i)}
@@ -336,7 +336,7 @@ func FuzzDecode(f *testing.F) {
 			return
 		}
 		if len(list) != s.Entries() {
-			t.Fatalf("%d entries, the head says %d", len(list), s.Entries())
+			t.Fatalf("%d entries, the header says %d", len(list), s.Entries())
 		}
 		var b timeseries.Builder // any valid segment can be resumed
 		b.Resume(s)

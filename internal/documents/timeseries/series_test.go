@@ -234,7 +234,7 @@ func TestSeries_ReturnsErrorsOfItsStore(t *testing.T) {
 			break
 		}
 		if !errors.As(err, &storeError{}) {
-			t.Fatalf("call %d failed, the answer is %v", i, err)
+			t.Fatalf("call %d failed, but got error %v", i, err)
 		}
 		failures++
 	}

@@ -41,7 +41,7 @@ func TestTake_IsMerge(t *testing.T) {
 			merged, err := timeseries.NewSeries(merging, timeseries.Plain).MergeSegment(r.data)
 			mustDraw(t, err)
 			if took.Live != merged.Live || (took.Segments > 0) != (merged.Segments > 0) {
-				t.Fatalf("took %+v, merged %+v", took, merged)
+				t.Fatalf("MergeIncoming: %+v, MergeSegment: %+v", took, merged)
 			}
 			if took.Segments == 1 {
 				whole++

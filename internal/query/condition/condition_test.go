@@ -165,7 +165,7 @@ func TestHolds_DeclaredFunctions(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := condition.New(q.Where, condition.Scope{Alias: "o"}); err == nil {
-		t.Error("a function was taken where none can run")
+		t.Error("a declared function was accepted without Scope.Call")
 	}
 	refused := errors.New("refused")
 	f := func(answer bool, fault error, want bool) {

@@ -110,7 +110,7 @@ func TestShape_OnGlobe(t *testing.T) {
 	f("POINT (175 0)", "ENVELOPE (-170, 170, 10, -10)", false, false)
 	f("POINT (0 0)", "POLYGON ((-180 -90, 180 -90, 180 90, -180 90, -180 -90))", true, true)
 	if got := parse(t, fiji).OnGlobe().Center(); got != (geo.Point{X: 180, Y: -15}) {
-		t.Errorf("got the middle %v", got)
+		t.Errorf("got center %v", got)
 	}
 }
 
@@ -152,7 +152,7 @@ func TestGrid_CoversTheShape(t *testing.T) {
 		if !slices.ContainsFunc(boxes, func(b geo.Box) bool {
 			return slices.ContainsFunc(geo.Earth().Around(b), func(c geo.Cell) bool { return c.First <= at && at <= c.Last() })
 		}) {
-			t.Fatalf("%v is in no cell around", p)
+			t.Fatalf("%v is in no cell from CellsAround", p)
 		}
 	})
 }

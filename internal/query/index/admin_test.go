@@ -28,7 +28,7 @@ func TestPriority_HighGoesFirst(t *testing.T) {
 	must(t, err)
 	must(t, high.Wait(t.Context()))
 	if other.Built() {
-		t.Error("the other index has all documents before the one with a high priority")
+		t.Error("the normal-priority index caught up before the high-priority one")
 	}
 }
 
@@ -49,7 +49,7 @@ func TestResetBeside_GoesOnToAnswer(t *testing.T) {
 	begun, err := s.indexes.Index(index.ReplacementPrefix + "A")
 	must(t, err)
 	if now != old || begun == old || len(s.indexes.All()) != 2 {
-		t.Errorf("%d indexes; the old one answers: %v", len(s.indexes.All()), now == old)
+		t.Errorf("%d indexes; the old one serves queries: %v", len(s.indexes.All()), now == old)
 	}
 	list := s.indexes.All()
 	s.indexes.Resume()
@@ -58,7 +58,7 @@ func TestResetBeside_GoesOnToAnswer(t *testing.T) {
 		must(t, err)
 	}
 	if now != begun {
-		t.Error("another one has taken its place")
+		t.Error("the wrong index replaced the old one")
 	}
 	must(t, now.Wait(t.Context()))
 	st, err := now.Stats()
@@ -120,7 +120,7 @@ func TestReplacement_OfAndByWhatFails(t *testing.T) {
 	}
 	define("1 / o.N")
 	if !wait("ReplacementOf/A") || wait("A") {
-		t.Error("what fails has taken the place of what works")
+		t.Error("a failing index replaced a working one")
 	}
 	s.want(names(t, s.indexes.All()), "A", "ReplacementOf/A")
 

@@ -105,7 +105,7 @@ func (all analyzers) given(sp spec) spec {
 	}
 	text, err := json.Marshal(used) // Marshal sorts the keys
 	if err != nil {
-		panic("BUG: recipes have no JSON: " + err.Error())
+		panic("BUG: cannot marshal analyzer recipes: " + err.Error())
 	}
 	sp.analyzers = string(text)
 	return sp

@@ -44,12 +44,12 @@ func TestReadAt_IsOfThen(t *testing.T) {
 	s.put("Orders", map[string]string{"o/1": `{"Company":"c/1"}`})
 	s.put("Orders", map[string]string{"o/2": `{"Company":"c/1"}`})
 	for name, change := range map[string]func(){
-		"nothing":           func() {},
-		"another":           func() { s.put("Others", map[string]string{"x": `{"Company":"c/1"}`}) },
-		"written":           func() { s.put("Orders", map[string]string{"o/1": `{"Company":"c/2"}`}) },
-		"deleted":           func() { s.put("Orders", map[string]string{"o/2": ""}) },
-		"added":             func() { s.put("Orders", map[string]string{"o/3": `{"Company":"c/1"}`}) },
-		"looked at by maps": func() { s.put("Companies", map[string]string{"c/1": `{"City":"Kiel"}`}) },
+		"nothing":        func() {},
+		"another":        func() { s.put("Others", map[string]string{"x": `{"Company":"c/1"}`}) },
+		"written":        func() { s.put("Orders", map[string]string{"o/1": `{"Company":"c/2"}`}) },
+		"deleted":        func() { s.put("Orders", map[string]string{"o/2": ""}) },
+		"added":          func() { s.put("Orders", map[string]string{"o/3": `{"Company":"c/1"}`}) },
+		"loaded by maps": func() { s.put("Companies", map[string]string{"c/1": `{"City":"Kiel"}`}) },
 	} {
 		tx, err := s.env.Read()
 		must(t, err)
@@ -82,6 +82,6 @@ func TestReadAt_HasAnEnd(t *testing.T) {
 	s.put("Orders", map[string]string{"o/1": ""})
 	_, err = x.ReadAt(t.Context(), tx)
 	if _, ok := errors.AsType[*index.PastError](err); !ok {
-		t.Errorf("%v, want a PastError", err)
+		t.Errorf("%v, want a PointInTimeError", err)
 	}
 }

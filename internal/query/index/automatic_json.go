@@ -71,7 +71,7 @@ func (a *Automatic) JSON() []byte {
 	}
 	text, err := json.Marshal(out)
 	if err != nil {
-		panic("BUG: an automatic index has no JSON: " + err.Error())
+		panic("BUG: cannot marshal an auto-index definition: " + err.Error())
 	}
 	return text
 }

@@ -36,7 +36,7 @@ type automaticPath struct {
 func newAutomaticMap(n Need) *automaticMap {
 	none, err := jsondoc.Parse([]byte("[]"))
 	if err != nil {
-		panic("BUG: [] is no JSON: " + err.Error())
+		panic("BUG: cannot parse []: " + err.Error())
 	}
 	m := &automaticMap{collection: n.Collection, none: [1]jsondoc.Value{none.Root()}}
 	at := map[string]int{}

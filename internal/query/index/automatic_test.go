@@ -101,7 +101,7 @@ func TestAutomatic_WideningServesAllBefore(t *testing.T) {
 		for i, a := range have { // of any two indexes, at least one must survive
 			for _, b := range have[:i] {
 				if a.supersededBy(b) && b.supersededBy(a) {
-					t.Fatalf("%s and %s remove each other", a.Name, b.Name)
+					t.Fatalf("%s and %s supersede each other", a.Name, b.Name)
 				}
 			}
 		}

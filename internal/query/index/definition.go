@@ -137,7 +137,7 @@ func Members(list []*Definition) json.RawMessage {
 	}
 	text, err := json.Marshal(members)
 	if err != nil {
-		panic("BUG: definitions have no JSON: " + err.Error())
+		panic("BUG: cannot marshal index definitions: " + err.Error())
 	}
 	return text
 }

@@ -17,7 +17,7 @@ func (d *Definition) Shown() []byte { return mustJSON(d.shown()) }
 func mustJSON(v any) []byte {
 	text, err := json.Marshal(v)
 	if err != nil {
-		panic("BUG: a definition has no JSON: " + err.Error())
+		panic("BUG: cannot marshal an index definition: " + err.Error())
 	}
 	return text
 }

@@ -23,7 +23,7 @@ func TestDefinition_ShownHasEveryMember(t *testing.T) {
 			t.Errorf("%s (-want +got):\n%s", text, diff)
 		}
 		if again := parse(t, string(d.Shown())); !again.Equal(d) {
-			t.Errorf("%s is another definition when it is put again", text)
+			t.Errorf("%s changes in a round trip through ClientJSON", text)
 		}
 	}
 	f(`{"Name":"A","Maps":["map('U', u => u)"]}`, `{"Name":"A","Maps":["map('U', u => u)"],"Reduce":null,"Fields":{},"Configuration":{},"AdditionalSources":{},"AdditionalAssemblies":[],

@@ -56,7 +56,7 @@ func TestFollowers_NeedWhatABatchMayFollow(t *testing.T) {
 	s.put("Companies", map[string]string{"companies/1": `{"City":"Rome"}`})     // etag 1
 	s.put("Orders", map[string]string{"orders/1": `{"Company":"companies/1"}`}) // etag 2; the delete gets 3
 	if got := <-upto; got >= 3 {
-		t.Errorf("the index would let the tombstone with etag 3 go: it has taken in %d", got)
+		t.Errorf("the tombstone with etag 3 could be purged: the index reports etag %d", got)
 	}
 	x, err := s.indexes.Index("A")
 	must(t, err)

@@ -139,7 +139,7 @@ func (s *shop) results(x *index.Index, q inverted.Query, by ...inverted.Order) (
 	must(s.t, err)
 	defer r.Close()
 	if !r.HasGroups() {
-		s.t.Error("it has no groups")
+		s.t.Error("not a map-reduce index")
 	}
 	found, err := r.Rows.Search(context.Background(), inverted.Request{Query: q, Order: by})
 	must(s.t, err)
@@ -182,7 +182,7 @@ func TestGroups_OfAutomaticIndex(t *testing.T) {
 	must(t, s.indexes.Follow(nil, record))
 	x, _ := s.indexes.Find(need)
 	if x == nil {
-		t.Fatalf("%s does not serve what it was made for", missing.Name)
+		t.Fatalf("%s does not serve the query that it was created for", missing.Name)
 	}
 
 	s.put("Orders", map[string]string{

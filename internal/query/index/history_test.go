@@ -43,7 +43,7 @@ func TestHistory_TellsWhatBatchesDid(t *testing.T) {
 		var sum time.Duration
 		for step, took := range b.Steps {
 			if sum += took; took == 0 && index.Step(step) != index.StepRead {
-				t.Errorf("batch %d: nothing was measured of the step %s", i, index.Step(step))
+				t.Errorf("batch %d: no time recorded for step %s", i, index.Step(step))
 			}
 		}
 		if sum != b.Ended.Sub(b.Began) {
@@ -65,7 +65,7 @@ func TestHistory_JoinsSmallBatches(t *testing.T) {
 		t.Errorf("got %+v", list)
 	}
 	if more, _ := x.Batches(1, 10, nil); len(more) > 0 {
-		t.Errorf("told again: %+v", more)
+		t.Errorf("returned twice: %+v", more)
 	}
 }
 

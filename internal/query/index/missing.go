@@ -46,7 +46,7 @@ type inner interface{ entry.Map }
 func newWholeMap(m entry.Map) *wholeMap {
 	null, err := jsondoc.Parse([]byte("null"))
 	if err != nil {
-		panic("BUG: null is no JSON: " + err.Error())
+		panic("BUG: cannot parse null: " + err.Error())
 	}
 	return &wholeMap{inner: m, null: null.Root()}
 }

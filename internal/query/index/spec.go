@@ -71,7 +71,7 @@ func (s spec) json() []byte {
 	case s.analyzers != "":
 		text, err := json.Marshal(withAnalyzers{json.RawMessage(s.analyzers), s.static.JSON()})
 		if err != nil {
-			panic("BUG: a definition with its analyzers has no JSON: " + err.Error())
+			panic("BUG: cannot marshal a definition with its analyzers: " + err.Error())
 		}
 		return append([]byte{'c'}, text...)
 	case s.static != nil:

@@ -55,7 +55,7 @@ func TestTry_ShowsRowsAndResults(t *testing.T) {
 		`1 Done`, `o/1 {"City":"Ulm","Total":6}`, `{"City":"Ulm","Total":6}`, `c/1 Map no map covers documents in Companies`, `none Map the document does not exist`)
 	s.want(s.collection("Made"))
 	if len(s.indexes.All()) > 0 {
-		t.Error("an index was made")
+		t.Error("the dry run created an index")
 	}
 }
 
@@ -73,7 +73,7 @@ func TestTry_HasAnEnd(t *testing.T) {
 		return nil
 	})
 	if e, ok := errors.AsType[*index.TrialError](err); err != nil && !ok {
-		t.Errorf("%v (%v), want a TrialError or what was mapped", err, e)
+		t.Errorf("%v (%v), want a DryRunTimeoutError or partial output", err, e)
 	}
 }
 
@@ -96,7 +96,7 @@ func TestTry_EndsAReduceThatTakesTooLong(t *testing.T) {
 		return nil
 	})
 	if e, ok := errors.AsType[*index.TrialError](err); err != nil && (!ok || e.Step != index.StepReduce) {
-		t.Errorf("got %v, want a TrialError of the reduce", err)
+		t.Errorf("got %v, want a DryRunTimeoutError for the reduce", err)
 	}
 }
 

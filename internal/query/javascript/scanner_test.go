@@ -91,12 +91,12 @@ func FuzzTokens(f *testing.F) {
 		at := 0
 		for _, token := range javascript.Tokens(text) {
 			if token.Text == "" || token.Off < at || !strings.HasPrefix(text[token.Off:], token.Text) {
-				t.Fatalf("%q: %+v behind %d", text, token, at)
+				t.Fatalf("%q: %+v after offset %d", text, token, at)
 			}
 			between := text[at:token.Off]
 			visible := func(r rune) bool { return r > ' ' && r < 0x7f }
 			if !strings.Contains(between, "/") && strings.ContainsFunc(between, visible) {
-				t.Fatalf("%q: %q was passed over", text, between)
+				t.Fatalf("%q: %q was skipped", text, between)
 			}
 			at = token.Off + len(token.Text)
 		}

@@ -69,7 +69,7 @@ var null = script.Value{Doc: nullDoc()}
 func nullDoc() jsondoc.Doc {
 	d, err := jsondoc.Parse([]byte("null"))
 	if err != nil {
-		panic("BUG: jsmap: null is no document")
+		panic("BUG: jsmap: cannot parse null")
 	}
 	return d
 }

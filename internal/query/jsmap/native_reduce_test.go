@@ -56,7 +56,7 @@ func TestReduce_SameWithoutEngine(t *testing.T) {
 		`groupBy(x => ({ a: x.a })).aggregate(g => ({ a: g.key }))`,
 	} {
 		if jsmap.LeaveReduceToEngine(compileReduce(t, text)) {
-			t.Errorf("%s is more than keys and sums", text)
+			t.Errorf("%s must not use the fast path", text)
 		}
 	}
 }

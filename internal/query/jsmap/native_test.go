@@ -40,7 +40,7 @@ func TestMap_SameWithoutEngine(t *testing.T) {
 	} {
 		all, err := jsmap.Compile(engine, nil, text, jsmap.Options{})
 		if err == nil && jsmap.LeaveToEngine(all[0]) {
-			t.Errorf("%s is more than paths", text)
+			t.Errorf("%s must not use the fast path", text)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-var _ = flag.Bool("update", false, "write the answers of the scripts in testdata anew; read the difference as a reviewer")
+var _ = flag.Bool("update", false, "rewrite the expected results in testdata; review the diff afterwards")
 
 // sources are the additional sources for all cases.
 var sources = map[string]string{

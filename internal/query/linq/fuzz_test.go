@@ -69,9 +69,9 @@ func wantPlace(t *testing.T, text string, err error) {
 		t.Fatalf("%v is not a *CompileError", err)
 	}
 	if e.Off < 0 || e.Off > len(text) || e.Line < 1 || e.Col < 1 || e.Msg == "" {
-		t.Fatalf("the error has no place in the text: %+v", e)
+		t.Fatalf("the error has no valid position: %+v", e)
 	}
 	if e.Error() == "" {
-		t.Fatal("the error says nothing")
+		t.Fatal("the error message is empty")
 	}
 }

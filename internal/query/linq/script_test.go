@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/linq"
 )
 
-var _ = flag.Bool("update", false, "write the answers of the scripts in testdata anew; read the difference as a reviewer")
+var _ = flag.Bool("update", false, "rewrite the expected results in testdata; review the diff afterwards")
 
 func TestCompile_Scripts(t *testing.T) {
 	entrytest.Run(t, "testdata/map_*.txt", func(t testing.TB, c entrytest.Case) string {

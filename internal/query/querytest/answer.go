@@ -49,12 +49,12 @@ func (s Shelf) Check(t rapid.TB, q Question, ids []string) {
 	want := s.Matches(t, q)
 	got := slices.Sorted(slices.Values(ids))
 	if diff := cmp.Diff(want, append([]string{}, got...)); diff != "" {
-		t.Fatalf("%s\nwith %s\n(-by look +got):\n%s%s", q.Text, q.Params.Text(), diff, s.show(want, got))
+		t.Fatalf("%s\nwith %s\n(-want +got):\n%s%s", q.Text, q.Params.Text(), diff, s.show(want, got))
 	}
 	orders := ordersOf(q.Query)
 	for i := 1; i < len(ids); i++ {
 		if orders.compare(s.row(ids[i-1]), s.row(ids[i])) > 0 {
-			t.Fatalf("%s\nwith %s\n%s stands before %s\n%s", q.Text, q.Params.Text(), ids[i-1], ids[i], s.show(ids[i-1:i+1], nil))
+			t.Fatalf("%s\nwith %s\n%s is wrongly sorted before %s\n%s", q.Text, q.Params.Text(), ids[i-1], ids[i], s.show(ids[i-1:i+1], nil))
 		}
 	}
 }

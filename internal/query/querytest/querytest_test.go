@@ -25,8 +25,8 @@ func TestShelf_AsksWhatMatches(t *testing.T) {
 			}
 		}
 	})
-	t.Logf("%d of %d questions tell documents apart", telling, asked)
+	t.Logf("%d of %d queries match some but not all documents", telling, asked)
 	if telling*3 < asked {
-		t.Errorf("only %d of %d questions tell documents apart", telling, asked)
+		t.Errorf("only %d of %d queries match some but not all documents", telling, asked)
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-var update = flag.Bool("update", false, "write the answers of the scripts in testdata anew; read the difference as a reviewer")
+var update = flag.Bool("update", false, "rewrite the expected results in testdata; review the diff afterwards")
 
 // corpusCase is one query of a test script with its expected output: the canonical text and the
 // tree, or the error.

@@ -67,7 +67,7 @@ func wantPlace(t testing.TB, text string, err error) {
 		t.Fatalf("error of type %T: %v", err, err)
 	}
 	if at.Off < 0 || at.Off > len(text) || at.Line < 1 || at.Col < 1 {
-		t.Fatalf("place %+v is not in the text of %d bytes", at, len(text))
+		t.Fatalf("position %+v is outside the text of %d bytes", at, len(text))
 	}
 	if err.Error() == "" {
 		t.Fatal("empty error text")

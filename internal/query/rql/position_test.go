@@ -56,7 +56,7 @@ func TestParse_PositionsOfCorpus(t *testing.T) {
 			}
 			wantSamePlace(t, c.input, p)
 			if p.Off < parent.Off {
-				t.Errorf("%s\na node at %s lies before its parent at %s", c.input, p.Place(), parent.Place())
+				t.Errorf("%s\na node at %s begins before its parent at %s", c.input, p.Place(), parent.Place())
 			}
 		})
 	}

@@ -26,7 +26,7 @@ func TestKill_EndsOneQueryAndSaysWhy(t *testing.T) {
 	}{{"b", "", 2}, {"a", "Other", 2}, {"a", "", 4}} {
 		var missing *running.MissingError
 		if err := l.Kill(wrong.db, wrong.index, wrong.id); !errors.As(err, &missing) {
-			t.Errorf("Kill(%v) = %v, want a MissingError", wrong, err)
+			t.Errorf("Kill(%v) = %v, want a NotFoundError", wrong, err)
 		}
 	}
 	if err := l.Kill("a", "Index", 2); err != nil {
@@ -43,10 +43,10 @@ func TestKill_EndsOneQueryAndSaysWhy(t *testing.T) {
 		t.Errorf("the killed query ends with %v", err)
 	}
 	if list := l.List(""); len(list) != 1 || list[0].Text != "three" || len(l.List("a")) != 0 {
-		t.Errorf("left: %v", list)
+		t.Errorf("remaining queries: %v", list)
 	}
 	if err := third.End(context.Canceled); !errors.Is(err, context.Canceled) {
-		t.Errorf("who was not killed ends with %v", err)
+		t.Errorf("the query that was not killed ends with %v", err)
 	}
 }
 
@@ -71,7 +71,7 @@ func TestQueries_BesideEachOther(t *testing.T) {
 	}
 	all.Wait()
 	if left := l.List(""); len(left) != 0 {
-		t.Errorf("left: %v", left)
+		t.Errorf("remaining queries: %v", left)
 	}
 }
 

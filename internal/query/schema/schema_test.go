@@ -131,7 +131,7 @@ func TestPresence_ReadsEachDocumentOnce(t *testing.T) {
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	if absent, err := s.IsAbsent(ended, all, "Late"); absent || !errors.Is(err, context.Canceled) {
-		t.Errorf("without time: %t, %v", absent, err)
+		t.Errorf("with a canceled context: %t, %v", absent, err)
 	}
 	f(true, 301)
 	f(true, 0)

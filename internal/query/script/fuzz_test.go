@@ -78,10 +78,10 @@ func FuzzRun(f *testing.F) {
 		switch {
 		case err == nil:
 			if d, err := jsondoc.Parse(got.Document); err != nil || string(d.Text()) != string(got.Document) {
-				t.Errorf("seed %d: %s\nleft %s: %v", seed, source, got.Document, err)
+				t.Errorf("seed %d: %s\nproduced %s: %v", seed, source, got.Document, err)
 			}
 			if len(got.Document) > 1<<20+1024 {
-				t.Errorf("seed %d: %s\nleft %d bytes", seed, source, len(got.Document))
+				t.Errorf("seed %d: %s\nproduced %d bytes", seed, source, len(got.Document))
 			}
 		case fault.Of(err) == fault.Internal || errors.As(err, new(*script.EngineError)):
 			t.Errorf("seed %d: %s\nended with %v", seed, source, err)

@@ -95,7 +95,7 @@ func wantUntouched(t *testing.T, e *script.Engine) {
 	const want = `{"a":13,"l":["{\"x\":[1]}",null,"undefined","[object Object]","a+b",2],"g":[1,2],"p":[null,null,null,true,true]}`
 	got, err := patch(t, e, source, script.Input{Document: parse(t, `{"a":1,"l":[]}`)})
 	if err != nil || string(got.Document) != want {
-		t.Errorf("the run afterwards: %v\n got %s\nwant %s", err, got.Document, want)
+		t.Errorf("the next run: %v\n got %s\nwant %s", err, got.Document, want)
 	}
 }
 
@@ -116,7 +116,7 @@ func TestRun_GoesOnBesideHostileScripts(t *testing.T) {
 		select {
 		case <-done:
 			if runs == 0 {
-				t.Error("no run beside the hostile ones")
+				t.Error("no script ran concurrently with the hostile ones")
 			}
 			return
 		default:
@@ -171,7 +171,7 @@ func TestRun_EndsWithItsContext(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	why := errors.New("called off")
+	why := errors.New("canceled by the test")
 	ctx, cancel := context.WithCancelCause(context.Background())
 	cancel(why)
 	// A slot is free, so Run may not notice the cancellation while acquiring it. The run itself

@@ -28,7 +28,7 @@ func TestPatch_ParametersHaveNames(t *testing.T) {
 	_, err := patch(t, e, "this.notes = 1;\nthis.notes = $nots", in)
 	thrown := new(script.ScriptError)
 	if !errors.As(err, &thrown) || thrown.Line != 2 || thrown.Col != 14 || thrown.Msg != "$nots is not defined: there is no nots among the values" {
-		t.Errorf("a value that was not sent: %v", err)
+		t.Errorf("missing argument: %v", err)
 	}
 }
 

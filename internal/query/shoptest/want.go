@@ -150,32 +150,32 @@ func (q *Question) Check(t rapid.TB, got Got) {
 			continue
 		}
 		if at+to-from > len(texts) {
-			fail("%d rows, and there are more", len(texts))
+			fail("got only %d rows, want more", len(texts))
 		}
 		left := slices.Clone(class)
 		for _, text := range texts[at : at+to-from] {
 			i := slices.Index(left, text)
 			if i < 0 {
-				fail("%s should not be there, or not in this place", text)
+				fail("row %s is unexpected or in the wrong position", text)
 			}
 			left = slices.Delete(left, i, i+1)
 		}
 		at += to - from
 	}
 	if at < len(texts) {
-		fail("%s is one too many", texts[at])
+		fail("unexpected extra row %s", texts[at])
 	}
 	if w.matches > 0 {
 		total = w.matches
 	}
 	if len(w.unsure) == 0 && got.Total != total {
-		fail("a total of %d, and there are %d", got.Total, total)
+		fail("got a total of %d, want %d", got.Total, total)
 	}
 	if w.included == nil {
 		return
 	}
 	included := slices.Sorted(slices.Values(got.Included))
 	if !slices.Equal(included, w.included) {
-		fail("it comes with %q, and should with %q", included, w.included)
+		fail("got includes %q, want %q", included, w.included)
 	}
 }

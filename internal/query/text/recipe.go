@@ -94,7 +94,7 @@ func (a *Analyzer) Recipe() Recipe {
 	if a.searcher != nil {
 		r, err := ParseRecipe([]byte(a.name))
 		if err != nil {
-			panic("BUG: a composed analyzer is not called by its recipe: " + err.Error())
+			panic("BUG: the name of a composed analyzer is not a valid recipe: " + err.Error())
 		}
 		return r
 	}

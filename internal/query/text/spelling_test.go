@@ -10,7 +10,7 @@ func TestSpeltAlike(t *testing.T) {
 	f := func(a, b string, least float64, want bool) {
 		t.Helper()
 		if got := text.SpeltAlike([]byte(a), []byte(b), least); got != want || text.SpeltAlike([]byte(b), []byte(a), least) != want {
-			t.Errorf("%q and %q at %v (similarity %v): want %v both ways round", a, b, least, text.Similarity([]byte(a), []byte(b)), want)
+			t.Errorf("%q and %q at %v (similarity %v): want %v in both argument orders", a, b, least, text.Similarity([]byte(a), []byte(b)), want)
 		}
 	}
 	f("tree", "tree", 1, true)

@@ -130,7 +130,7 @@ func (a *attempt) setRecords(ctx context.Context, records []record) error {
 func (a *attempt) removeRecords(ctx context.Context) {
 	for _, r := range a.state.Order.Records {
 		if err := a.hook(ctx, "RemoveTxt", r); err != nil {
-			a.o.Logger.Warn("a DNS record was not removed", "name", r.Name, "err", err)
+			a.o.Logger.Warn("failed to remove DNS challenge record", "name", r.Name, "err", err)
 		}
 	}
 }

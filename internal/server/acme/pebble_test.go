@@ -222,7 +222,7 @@ func TestPebble_StopAtEachStepLeavesOneOrder(t *testing.T) {
 		u.step = undisturbed
 		u.obtain()
 		if wantOrders(t, p, stop+1); p.HookCalls(fmt.Sprintf(`RemoveTxt","Name":"_acme-challenge.n%d.test`, stop)) < 2 {
-			t.Fatal("records are left")
+			t.Fatal("TXT records were not removed")
 		}
 	}
 }

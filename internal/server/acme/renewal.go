@@ -30,7 +30,7 @@ func (a *attempt) schedule(ctx context.Context) error {
 	case ctx.Err() != nil:
 		return err
 	case !errors.Is(err, protocol.ErrUnsupported):
-		a.o.Logger.Warn("the authority did not say when to renew", "renewal", s.RenewAt, "err", err)
+		a.o.Logger.Warn("failed to get renewal window from certificate authority", "renewal", s.RenewAt, "err", err)
 	}
 	s.AskAt = a.o.Now().Add(wait)
 	return a.save(ctx)

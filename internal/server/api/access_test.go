@@ -81,7 +81,7 @@ func TestAccess_EveryRouteWithEveryCaller(t *testing.T) {
 		if last := lastAuditEntries(n, 1)[0]; last.Action == method+" "+route && last.Outcome == audit.Succeeded {
 			audited = "yes"
 		} else if method != "GET" && !isBelow(leastPermission(method, route), "database admin") {
-			t.Errorf("%s %s is administration, and is not in the audit log", method, route)
+			t.Errorf("%s %s is an administrative route but is not audited", method, route)
 		}
 		fmt.Fprintf(&table, "\n%s %s\t%s%s", method, route, audited, cells)
 	}
@@ -93,7 +93,7 @@ func TestAccess_EveryRouteWithEveryCaller(t *testing.T) {
 	}
 	want, err := os.ReadFile(accessTable)
 	if diff := cmp.Diff(strings.ReplaceAll(string(want), "\r\n", "\n"), table.String()); err != nil || diff != "" {
-		t.Errorf("who may use which route has changed: review it, and run make golden (%v)\n%s", err, diff)
+		t.Errorf("route permissions have changed: review the diff, and run make golden (%v)\n%s", err, diff)
 	}
 }
 

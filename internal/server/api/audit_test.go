@@ -39,7 +39,7 @@ func TestAudit_HasTheStartBeforeTheWork(t *testing.T) {
 	var n *apitest.Node
 	var during audit.Entry
 	n = apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), func(o api.Options) *api.Handler {
-		o.Stop = func() { during = lastAuditEntries(n, 1)[0]; panic("a defect") }
+		o.Stop = func() { during = lastAuditEntries(n, 1)[0]; panic("test panic") }
 		return api.New(o)
 	}, "--Security.AuditLog.FolderPath=elsewhere")
 	n.Want(http.StatusInternalServerError, "POST", "/admin/console?serverScript=true", `{"Script":"server.Dispose();"}`)
@@ -47,7 +47,7 @@ func TestAudit_HasTheStartBeforeTheWork(t *testing.T) {
 		t.Errorf("during: %+v\nafter: %+v", during, after)
 	}
 	if err := n.Server.AuditLog().Maintain(t.Context()); err != nil || n.Server.Cluster().State().Secured() {
-		t.Errorf("the log of an unsecured node has secured its state, or failed: %v", err)
+		t.Errorf("audit log maintenance failed, or marked an unsecured cluster as secured: %v", err)
 	}
 }
 

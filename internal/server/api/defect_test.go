@@ -19,7 +19,7 @@ func TestServeHTTP_AnswersAfterAPanic(t *testing.T) {
 	var log bytes.Buffer
 	n := apitest.Start(t)
 	h := api.NewWithDefect(api.Options{Server: n.Server, Now: time.Now, Logger: slog.New(slog.NewTextHandler(&log, nil))}, func() {
-		panic("a stone in the way")
+		panic("test panic")
 	})
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), "GET", "/defect?x=1", nil))
@@ -27,10 +27,10 @@ func TestServeHTTP_AnswersAfterAPanic(t *testing.T) {
 	if a.Status != http.StatusInternalServerError || a.Header.Get("X-Half") != "" {
 		t.Errorf("status %d, %v", a.Status, a.Header)
 	}
-	a.WantError(t, "RavenException", "a stone in the way")
+	a.WantError(t, "RavenException", "test panic")
 	a.WantField(t, "/defect?x=1", "Url")
-	if !strings.Contains(log.String(), "defect_test.go") {
-		t.Errorf("the log does not say where: %s", log.String())
+	if !strings.Contains(log.String(), "panic_test.go") {
+		t.Errorf("the log has no stack trace: %s", log.String())
 	}
 }
 
@@ -38,11 +38,11 @@ func TestServeHTTP_AnswersAfterAPanic(t *testing.T) {
 func TestMultiGet_AnswersTheOthersAfterAPanic(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	h := api.NewWithDefect(api.Options{Server: n.Server, Now: time.Now, Logger: slog.New(slog.DiscardHandler)}, func() { panic("a stone in the way") })
+	h := api.NewWithDefect(api.Options{Server: n.Server, Now: time.Now, Logger: slog.New(slog.DiscardHandler)}, func() { panic("test panic") })
 	w := httptest.NewRecorder()
 	body := `{"Requests":[{"Url":"/databases/db1/defect"},{"Url":"/databases/db1/stats"}]}`
 	h.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), "POST", "/databases/db1/multi_get", strings.NewReader(body)))
-	for _, want := range []string{"a stone in the way", `"StatusCode":500`, `"CountOfDocuments":0`, `"StatusCode":200`} {
+	for _, want := range []string{"test panic", `"StatusCode":500`, `"CountOfDocuments":0`, `"StatusCode":200`} {
 		if !strings.Contains(w.Body.String(), want) {
 			t.Errorf("%d, without %s: %s", w.Code, want, w.Body)
 		}

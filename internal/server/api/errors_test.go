@@ -35,7 +35,7 @@ func TestErrors_SayWhatIsWrong(t *testing.T) {
 	} {
 		message, _ := n.Want(http.StatusBadRequest, x.method, x.path, x.body).Get(t, "Message").(string)
 		if !strings.Contains(message, x.want) {
-			t.Errorf("%s %s %s: %q does not say %q", x.method, x.path, x.body, message, x.want)
+			t.Errorf("%s %s %s: %q does not contain %q", x.method, x.path, x.body, message, x.want)
 		}
 	}
 }
@@ -53,7 +53,7 @@ func TestStatusFor_ChangesByQuery(t *testing.T) {
 		{&executor.GroupsError{}, http.StatusBadRequest, "BadRequestException"},
 	} {
 		if status, class := api.StatusFor(x.err); status != x.status || class != "Raven.Client.Exceptions."+x.class {
-			t.Errorf("%T is answered by %d %s", x.err, status, class)
+			t.Errorf("%T maps to %d %s", x.err, status, class)
 		}
 	}
 }

@@ -36,7 +36,7 @@ func FuzzHandler(f *testing.F) {
 	asked := 0
 	f.Fuzz(func(t *testing.T, method, path, query, condition, body string) {
 		if strings.HasPrefix(strings.ToLower(path), "/admin") && method != http.MethodGet {
-			t.Skip("db1 has to stay")
+			t.Skip("the request could delete or disable db1")
 		}
 		fuzzOnce(t, n.Handler, method, path, query, condition, body)
 		if asked++; asked%100 == 0 {
@@ -73,7 +73,7 @@ func fuzzOnce(t *testing.T, handler http.Handler, method, path, query, condition
 		return // attachments and other content can be anything
 	}
 	if !utf8.Valid(text) || !json.Valid(text) {
-		t.Fatalf("status %d: the answer is no JSON: %q", w.Code, text)
+		t.Fatalf("status %d: the response is not valid JSON: %q", w.Code, text)
 	}
 	if w.Code < 400 {
 		return
@@ -83,7 +83,7 @@ func fuzzOnce(t *testing.T, handler http.Handler, method, path, query, condition
 	}
 	var e struct{ URL, Type, Message, Error *string }
 	if err := json.Unmarshal(text, &e); err != nil || e.URL == nil || e.Type == nil || e.Message == nil || e.Error == nil {
-		t.Fatalf("status %d: %v, a member is missing: %s", w.Code, err, text)
+		t.Fatalf("status %d: %v, a property is missing: %s", w.Code, err, text)
 	}
 	switch {
 	case w.Code < 500, w.Code == http.StatusNotImplemented, w.Code == http.StatusServiceUnavailable:

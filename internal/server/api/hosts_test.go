@@ -76,7 +76,7 @@ func TestHosts_AllowsNamesThatOnlyOthersKnow(t *testing.T) {
 		r, got := httptest.NewRequestWithContext(ctx, "GET", "http://"+host+"/databases", http.NoBody), httptest.NewRecorder()
 		n.Handler.ServeHTTP(got, r)
 		if got.Code != status {
-			t.Errorf("%s by %v: status %d, want %d", host, local, got.Code, status)
+			t.Errorf("%s via %v: status %d, want %d", host, local, got.Code, status)
 		}
 	}
 	loopback, network := &net.TCPAddr{IP: net.IPv6loopback}, &net.TCPAddr{IP: net.IPv4(192, 0, 2, 1)}

@@ -107,7 +107,7 @@ func TestLimits_AreToldAsTheyAre(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else if page != want {
-		t.Errorf("docs/limits.md does not say what is answered: run \"make golden\". It should have:\n%s", b)
+		t.Errorf("docs/limits.md does not match the server's responses: run \"make golden\". It should have:\n%s", b)
 	}
 }
 

@@ -47,7 +47,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		return a
 	}
 
-	t.Run("strangers learn neither release nor node", func(t *testing.T) {
+	t.Run("anonymous callers see neither version nor node tag", func(t *testing.T) {
 		for _, path := range []string{"/", "/build/version", "/openapi.json"} {
 			if a := as(t, "unknown", 200, "GET", path, "", "Known-Raft-Index", "999999"); strings.Contains(strings.ReplaceAll(a.Body, " ", ""), `ersion":"test"`) {
 				t.Errorf("%s: %.300s", path, a.Body)
@@ -100,7 +100,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		}
 	})
 
-	t.Run("a reader exports no secrets of the record", func(t *testing.T) {
+	t.Run("a reader's export omits secrets in the database record", func(t *testing.T) {
 		n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db1", `{"Settings":{"Etl.Password":"canary"},"Novel":{"a":"canary"},"Expiration":{"Disabled":true}}`,
 			"ETag", n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "").RecordETag(t))
 		if a := as(t, "read", 200, "POST", "/databases/db1/smuggler/export?compression=none", ""); strings.Contains(a.Body, "canary") || !strings.Contains(a.Body, "Expiration") {
@@ -129,7 +129,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		as(t, "admin", 204, "DELETE", apitest.SubscriptionsPath+"?taskName=hook", "")
 	})
 
-	t.Run("operations are for those who may begin them", func(t *testing.T) {
+	t.Run("operations are visible only to callers that may start them", func(t *testing.T) {
 		const at = "/databases/db1/operations"
 		f := func(a apitest.Response, sees, blind string) {
 			t.Helper()
@@ -156,7 +156,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		f(apitest.Response{Body: fmt.Sprintf(`{"OperationId":%d}`, id)}, "operator", "admin")
 	})
 
-	t.Run("a foreign page takes no HiLo range", func(t *testing.T) {
+	t.Run("a cross-origin page cannot reserve a HiLo range", func(t *testing.T) {
 		as(t, "admin", 403, "GET", "/databases/db1/hilo/next?tag=cats", "", "Sec-Fetch-Site", "cross-site")
 		as(t, "admin", 200, "GET", "/databases/db1/hilo/next?tag=cats", "", "Sec-Fetch-Site", "same-origin")
 	})
@@ -231,7 +231,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		n.Want(200, "GET", "/admin/audit?pageSize=1&before=3", "").WantField(t, `name=db1 DatabaseName="db1"`, "Results", 0, "Target")
 	})
 
-	t.Run("anchors leave a full disk to deletions", func(t *testing.T) {
+	t.Run("audit anchors do not block deletions on a full disk", func(t *testing.T) {
 		if err := n.Server.AuditLog().Maintain(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -243,7 +243,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		as(t, "operator", 200, "DELETE", "/admin/databases", `{"DatabaseNames":["db2"],"HardDelete":true}`)
 		disk.SetSizeBytesMax(1 << 40)
 		if err := n.Server.AuditLog().Maintain(t.Context()); err != nil {
-			t.Errorf("with room again: %v", err)
+			t.Errorf("after freeing disk space: %v", err)
 		}
 	})
 }

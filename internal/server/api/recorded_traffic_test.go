@@ -18,7 +18,7 @@ func TestTraffic(t *testing.T) {
 	t.Parallel()
 	dir := os.Getenv("ROOKERY_TRAFFIC")
 	if dir == "" {
-		t.Skip("ROOKERY_TRAFFIC names no recorded traffic")
+		t.Skip("ROOKERY_TRAFFIC is not set")
 	}
 	files, err := filepath.Glob(filepath.Join(dir, "*.ndjson"))
 	if err != nil || len(files) == 0 {

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/openapi"
 )
 
-var update = flag.Bool("update", false, "rewrite what docs/http.md and testdata have of the routes")
+var update = flag.Bool("update", false, "regenerate the route descriptions in docs/http.md and testdata")
 
 const httpPage = "../../../docs/http.md"
 
@@ -39,11 +39,11 @@ func TestDocument_TellsOfEveryRoute(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else if page != want {
-		t.Error(`docs/http.md does not say what the route table says: run "make golden", or go test ./internal/server/api -run TestDocument -update`)
+		t.Error(`docs/http.md does not match the route table: run "make golden", or go test ./internal/server/api -run TestDocument -update`)
 	}
 	for _, m := range regexp.MustCompile("(?m)^### `(.+)`$").FindAllStringSubmatch(page, -1) {
 		if apitest.FindRoute(strings.Fields(m[1])[0], strings.Fields(m[1])[1]) != m[1] {
-			t.Errorf("section %s tells of no route", m[1])
+			t.Errorf("section %s matches no route", m[1])
 		}
 	}
 }
@@ -55,7 +55,7 @@ func between(t *testing.T, page, name, text string) string {
 	before, rest, ok1 := strings.Cut(page, begins)
 	_, after, ok2 := strings.Cut(rest, ends)
 	if !ok1 || !ok2 {
-		t.Fatalf("the marks around the %s are gone", name)
+		t.Fatalf("the markers around the %s are missing", name)
 	}
 	return before + begins + "\n" + text + "\n" + ends + after
 }
@@ -68,13 +68,13 @@ func section(t *testing.T, page string, r *openapi.Route) string {
 	heading := "### `" + r.At + "`\n"
 	before, after, ok := strings.Cut(page, heading)
 	if !ok {
-		t.Errorf("docs/http.md has no section %s: add one that tells what its description cannot", strings.TrimSpace(heading))
+		t.Errorf("docs/http.md has no section %s: add one that covers what the route's description does not", strings.TrimSpace(heading))
 		return page
 	}
 	after = strings.TrimPrefix(after, "\n")
 	if rest, ok := strings.CutPrefix(after, begins); ok {
 		if _, after, ok = strings.Cut(rest, ends); !ok {
-			t.Fatalf("section %s has lost its mark %s", r.At, ends)
+			t.Fatalf("section %s is missing the marker %s", r.At, ends)
 		}
 		after = strings.TrimPrefix(after, "\n")
 	}

@@ -51,7 +51,7 @@ func TestRoutes_MissingFeaturesAreNamed(t *testing.T) {
 	for _, path := range api.MissingFeaturePaths() {
 		for _, method := range []string{"GET", "PUT", "POST", "DELETE"} {
 			if at := apitest.FindRoute(method, strings.Replace(path, "{db}", "/databases/db1", 1)); at != "" {
-				t.Errorf("%s is there: it is no missing feature", at)
+				t.Errorf("route %s exists but is listed as a missing feature", at)
 			}
 		}
 	}

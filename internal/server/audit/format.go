@@ -58,7 +58,7 @@ func encode(e Entry) []byte {
 	to := json.NewEncoder(&line)
 	to.SetEscapeHTML(false)
 	if err := to.Encode(e); err != nil {
-		panic("BUG: an audit entry has no JSON form: " + err.Error())
+		panic("BUG: cannot encode audit entry as JSON: " + err.Error())
 	}
 	return line.Bytes()
 }

@@ -60,7 +60,7 @@ func (w *world) CatchUp(context.Context) error { return w.away }
 
 func (w *world) Store(_ context.Context, a audit.Anchor, version uint64) error {
 	if version != w.version {
-		return errors.New("another version")
+		return errors.New("version mismatch")
 	}
 	w.anchor, w.version = a, version+1
 	return nil
@@ -231,7 +231,7 @@ func TestLog_OnAFullDisk(t *testing.T) {
 		_ = w.Maintain(t.Context())
 	}
 	if _, err := w.Begin(audit.Entry{}, false); err != nil {
-		t.Fatalf("strangers have stalled the log: %v", err)
+		t.Fatalf("anonymous refusals stalled the log: %v", err)
 	}
 	w.record(audit.BacklogMax / 2)
 	if _, err := w.Begin(audit.Entry{}, false); fault.Of(err) != fault.Unavailable {
@@ -308,5 +308,5 @@ func TestRefusals_AreCountedExactlyAndTakeLittleRoom(t *testing.T) {
 	}
 	f("one address", func(int) string { return "192.0.2.1" }, 30)
 	f("one IPv6 network", func(i int) string { return fmt.Sprintf("2001:db8::%x", i) }, 30)
-	f("ever new addresses", func(i int) string { return fmt.Sprintf("10.0.%d.%d", i>>8, i&255) }, 3100)
+	f("a new address each time", func(i int) string { return fmt.Sprintf("10.0.%d.%d", i>>8, i&255) }, 3100)
 }

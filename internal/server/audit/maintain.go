@@ -32,7 +32,7 @@ func (l *Log) Run(ctx context.Context) {
 		}
 		err := l.Maintain(ctx)
 		if err != nil && !failing && ctx.Err() == nil {
-			l.o.Logger.Warn("audit log not anchored or not cleaned up; retrying", "err", err)
+			l.o.Logger.Warn("failed to anchor or clean up audit log; retrying", "err", err)
 		}
 		failing = err != nil
 	}
@@ -122,7 +122,7 @@ func (l *Log) anchor(ctx context.Context, first uint64) error {
 	}
 	if problem != "" && old != l.reported {
 		l.reported = old
-		l.o.Logger.Error("the audit log was changed", "dir", l.o.Dir, "problem", problem)
+		l.o.Logger.Error("audit log does not match its anchor", "dir", l.o.Dir, "problem", problem)
 		l.add(l.damage(problem), 2*vitalRoom) // queued even if the backlog is full
 	}
 	next, waiting, failure := l.state()

@@ -59,7 +59,7 @@ func TestVerify_FindsDamageForGood(t *testing.T) {
 					w.maintain()
 				}
 				if w.want("entr"); w.anchor.Number < 24 {
-					t.Errorf("the log has not gone on: %+v", w.anchor)
+					t.Errorf("the anchor did not advance: %+v", w.anchor)
 				}
 			}
 		})
@@ -94,7 +94,7 @@ func TestVerify_FindsDamageForGood(t *testing.T) {
 	f("removed middle file", "entries 4 to 6 are missing", true, remove(1))
 	f("removed last file", "cut off: entries 7 to 9", false, remove(2))
 	f("removed all files", "cut off: entries 1 to 9", false, remove(0, 1, 2))
-	f("chain computed again", "entry 9 does not match its anchor", false, func(w *world) {
+	f("recomputed chain", "entry 9 does not match its anchor", false, func(w *world) {
 		for forged := threeDays(w.t, "bob"); len(forged.files()) > 0; {
 			name := forged.files()[0]
 			data, err := vfs.ReadFile(forged.disk, name)

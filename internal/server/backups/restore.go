@@ -203,7 +203,7 @@ func (r *restoration) abandon() (finished bool) {
 		return true
 	}
 	if err := r.s.node.AwaitRemoval(ctx, r.name); err != nil && !errors.Is(err, context.Canceled) {
-		r.s.log.Warn("the files of a failed restore are not deleted yet", "db", r.name, "err", err)
+		r.s.log.Warn("files of failed restore have not been deleted yet", "db", r.name, "err", err)
 	}
 	return false
 }

@@ -169,7 +169,7 @@ func (s *Service) openPoint(
 	}
 	return b, func() {
 		if err := b.Close(); err != nil {
-			s.log.Warn("failed to remove temporary files of a backup that was read", "dir", o.Dir, "err", err)
+			s.log.Warn("failed to remove temporary files of a restore point", "dir", o.Dir, "err", err)
 		}
 		o.DestroyKey()
 	}, nil

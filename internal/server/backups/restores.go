@@ -84,7 +84,7 @@ func (s *Service) WatchRestore(ctx context.Context, record *state.Database) {
 		}
 		result, err := s.cluster.Propose(ctx, cluster.Proposal{Command: state.AbandonRestore{Name: record.Name, DatabaseID: record.ID}})
 		if len(result.Outcomes) > 0 {
-			s.log.Warn("a restore was interrupted, so its database is deleted: start it again", "db", record.Name)
+			s.log.Warn("deleting the database of an interrupted restore: start the restore again", "db", record.Name)
 		}
 		if _, closed := errors.AsType[*cluster.ClosedError](err); closed || err == nil {
 			return

@@ -119,7 +119,7 @@ func (w *backupWatcher) publish(now time.Time) {
 	var list []peers.Problem
 	for key, p := range w.problems {
 		if over := now.Sub(p.at).Abs(); over > 0 && (key.kind != schedule.Unprotected || over >= backupProblemStays) {
-			w.service.log.Info("backup problem is over", "db", key.database, "problem", key.kind)
+			w.service.log.Info("backup problem resolved", "db", key.database, "problem", key.kind)
 			delete(w.problems, key)
 			continue
 		}

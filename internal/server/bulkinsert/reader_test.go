@@ -170,7 +170,7 @@ func TestReader_ErrorsTellWhere(t *testing.T) {
 // The reader must not read past the closing bracket, because a client may wait for the response
 // before it ends its request.
 func TestReader_DoesNotWaitBehindTheEnd(t *testing.T) {
-	in := io.MultiReader(strings.NewReader(`[{}]`), iotest.ErrReader(errors.New("read on")))
+	in := io.MultiReader(strings.NewReader(`[{}]`), iotest.ErrReader(errors.New("read past the end")))
 	if p := split(t, in); !p.Whole {
 		t.Errorf("got %+v", p)
 	}

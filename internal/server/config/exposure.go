@@ -29,7 +29,7 @@ func accessOf(name string) Access {
 			return a
 		}
 	}
-	panic("BUG: the table has an access level that Access lacks: " + name)
+	panic("BUG: unknown access level in the settings table: " + name)
 }
 
 // Permits reports whether a allows listening on addr without authentication. An unspecified address

@@ -61,10 +61,10 @@ func TestStart_WithTLSAndProductionMode(t *testing.T) {
 
 func TestProduction_OfAnEmbeddedNode(t *testing.T) {
 	if _, err := config.ParseSettings(map[string]string{"Security.Production": "true"}); err != nil {
-		t.Errorf("it has no listener, and is refused: %v", err)
+		t.Errorf("an embedded node has no listener, but was rejected: %v", err)
 	}
 	if _, err := config.ParseSettings(map[string]string{"Security.Production": "true", "RunInMemory": "true"}); err == nil {
-		t.Error("it runs in memory")
+		t.Error("RunInMemory was accepted in production mode")
 	}
 }
 

@@ -55,7 +55,7 @@ func TestCheckExposure_EachLevelPermitsExactlyItsRanges(t *testing.T) {
 					continue
 				}
 				if !errors.As(err, &e) || fault.Of(err) != fault.Forbidden {
-					t.Errorf("%s=%s with %s: %v is no ExposureError", key, host, level, err)
+					t.Errorf("%s=%s with %s: %v is not an ExposureError", key, host, level, err)
 					continue
 				}
 				if i > 0 && (e.Needed.String() != levels[first] || e.Key != key) {

@@ -25,7 +25,7 @@ func TestMarkdown_IsDocsSettings(t *testing.T) {
 		t.Fatal(err)
 	}
 	if d := cmp.Diff(config.Markdown(), string(got)); d != "" {
-		t.Errorf("docs/settings.md is old; run go test ./internal/server/config -update (-want +got):\n%s", d)
+		t.Errorf("docs/settings.md is out of date; run go test ./internal/server/config -update (-want +got):\n%s", d)
 	}
 }
 
@@ -33,7 +33,7 @@ func TestTable_EveryKeyOnceWithADoc(t *testing.T) {
 	seen := map[string]bool{}
 	for e := range config.Defaults().Entries() {
 		if lower := strings.ToLower(e.Key); seen[lower] {
-			t.Errorf("%s stands there twice", e.Key)
+			t.Errorf("%s is listed twice", e.Key)
 		} else {
 			seen[lower] = true
 		}

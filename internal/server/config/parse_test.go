@@ -270,7 +270,7 @@ func TestParse_AllowedHosts(t *testing.T) {
 	}
 	for _, bad := range []string{"http://db.example", "db.example:80", "*.example", "a b"} {
 		if _, _, err := config.Parse([]string{"--Security.AllowedHosts=" + bad}, nil, nil); err == nil {
-			t.Errorf("%q was taken", bad)
+			t.Errorf("%q was accepted", bad)
 		}
 	}
 }

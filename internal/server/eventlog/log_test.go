@@ -198,7 +198,7 @@ func TestLog_FoldsRepeats(t *testing.T) {
 			sum += max(1, int(e.Count))
 		}
 		if sum != 2*times+1000 || len(list) > 31+foldsMax+1 {
-			t.Errorf("%d events stand for %d", len(list), sum)
+			t.Errorf("%d events summarize %d occurrences", len(list), sum)
 		}
 	})
 }

@@ -47,7 +47,7 @@ func (l *Log) fail(err error) {
 	l.status.Err = err
 	l.mu.Unlock()
 	if isNew {
-		l.o.Logger.Warn("events of the cluster are only kept in memory", "err", err)
+		l.o.Logger.Warn("cannot persist event log; keeping cluster events in memory", "err", err)
 	}
 }
 

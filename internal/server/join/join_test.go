@@ -24,7 +24,7 @@ func TestToken_SurvivesCopying(t *testing.T) {
 		}
 	}
 	if token.Names(&x509.Certificate{}) || token.Hash() == join.NewToken(authority).Hash() {
-		t.Error("tokens cannot be told apart")
+		t.Error("the token matches another CA, or two tokens have the same hash")
 	}
 	if got := fmt.Sprint(token); got != "rkj1-***" {
 		t.Errorf("a token prints as %s", got)
@@ -61,7 +61,7 @@ func FuzzReceive(f *testing.F) {
 		}
 		if token, err := join.ParseToken(r.Token); err == nil {
 			if again, err := join.ParseToken(token.Text()); err != nil || again != token {
-				t.Errorf("%q does not come back: %v", r.Token, err)
+				t.Errorf("%q does not round-trip: %v", r.Token, err)
 			}
 		}
 	})

@@ -27,7 +27,7 @@ func TestCreate_IsThereAfterARestart(t *testing.T) {
 	wantKey(t, again, database("b", idB), b)
 	for _, name := range disk.Files() {
 		if bytes := readFile(t, disk, name); holds(bytes, a) || holds(bytes, b) {
-			t.Errorf("%s holds a key in clear", name)
+			t.Errorf("%s contains a plaintext key", name)
 		}
 	}
 }
@@ -116,7 +116,7 @@ func TestLoad_FindsEveryFlippedBit(t *testing.T) {
 				t.Errorf("bit %d: %v", bit, err)
 			}
 		} else if err == nil {
-			t.Errorf("flipped bit %d was not found", bit)
+			t.Errorf("flipped bit %d was not detected", bit)
 		}
 		writeFile(t, disk, name, whole)
 	}

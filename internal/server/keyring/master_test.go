@@ -17,7 +17,7 @@ func TestMasterFile_IsMadeOnce(t *testing.T) {
 	disk := newDisk(t)
 	k := open(t, options(disk))
 	if len(disk.Files()) != 0 {
-		t.Errorf("made before it was needed: %q", disk.Files())
+		t.Errorf("files were created before they were needed: %q", disk.Files())
 	}
 	if err := k.Ready(t.Context()); err != nil {
 		t.Fatal(err)
@@ -29,7 +29,7 @@ func TestMasterFile_IsMadeOnce(t *testing.T) {
 	key := create(t, k, database("a", idA))
 	wantKey(t, open(t, options(disk)), database("a", idA), key)
 	if got := readFile(t, disk, "data/master.key"); string(got) != string(text) {
-		t.Error("made anew")
+		t.Error("the master key file was recreated")
 	}
 }
 

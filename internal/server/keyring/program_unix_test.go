@@ -26,7 +26,7 @@ func TestProgram_IsStoppedWithItsChildren(t *testing.T) {
 	wantReason(t, open(t, o).Ready(t.Context()), keyring.TimedOut, fault.Unavailable)
 	text, err := os.ReadFile(dir + "/child")
 	if err != nil {
-		t.Skipf("the script did not come that far: %v", err)
+		t.Skipf("the script timed out before it started its child: %v", err)
 	}
 	child, err := strconv.Atoi(strings.TrimSpace(string(text)))
 	if err != nil {

@@ -29,11 +29,11 @@ func TestBook_CountsRepeatedWarnings(t *testing.T) {
 			t.Errorf("%d lines, want 3 and one that says how many there were:\n%s", n, text[max(0, len(text)-1000):])
 		}
 		if !strings.Contains(text, "on fire") || strings.Count(text, "msg=step") != 1000 {
-			t.Error("other lines were held back as well")
+			t.Error("other lines were suppressed too")
 		}
 		log.Warn("not written", "err", "make journal 1000: no space left")
 		if !strings.HasSuffix(strings.TrimSpace(out.String()), `make journal 1000: no space left"`) {
-			t.Error("after the window the warning is not told at once")
+			t.Error("the warning was not logged immediately after the window ended")
 		}
 	})
 }

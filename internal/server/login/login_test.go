@@ -83,7 +83,7 @@ func TestLogin_MessagesHaveOneSizeAndNoSecret(t *testing.T) {
 		}
 		for _, secret := range [][]byte{key.ID[:], key.seed[:], key.Proof(), token.Nonce()} {
 			if bytes.Contains(request, secret) || bytes.Contains(response, secret) {
-				t.Fatal("a listener can read a part of the key or the token")
+				t.Fatal("an eavesdropper can read a part of the key or the token")
 			}
 		}
 	}
@@ -106,7 +106,7 @@ func TestLogin_RefusesReplaysAndChanges(t *testing.T) {
 		t.Error("accepted for another key")
 	}
 	if !v.accepts(s, v.Request, v.Origin) {
-		t.Error("refused requests have used up the real one")
+		t.Error("rejected requests invalidated the genuine one")
 	}
 	if v.accepts(s, v.Request, v.Origin) || v.accepts(s, logintest.Seal(t, v.ServerPublic, v.RequestContent), v.Origin) {
 		t.Error("accepted twice")
@@ -162,7 +162,7 @@ func TestKey_FindsTyposAndHidesItsSecret(t *testing.T) {
 	text := known().Key
 	for i := range len(text) {
 		if _, ok := ParseKey(text[:i] + string(text[i]^1) + text[i+1:]); ok {
-			t.Errorf("a typo at %d is not found", i)
+			t.Errorf("a typo at %d was not detected", i)
 		}
 	}
 	a, b := NewKey(), NewKey()

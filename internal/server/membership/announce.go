@@ -26,7 +26,7 @@ func (s *Service) Announce(url, address string) {
 		err := s.proposeURL(ctx, url, address)
 		close(tried)
 		if err != nil && ctx.Err() == nil {
-			s.log.Warn("the cluster does not know the address of this node yet", "url", url, "err", err)
+			s.log.Warn("failed to announce the address of this node, retrying", "url", url, "err", err)
 		}
 		for err != nil {
 			select {

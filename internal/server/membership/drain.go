@@ -103,7 +103,7 @@ func (s *Service) moveReplicas(ctx context.Context, staying map[string]bool) {
 			err = s.dropReplicas(ctx, tag, []string{d.Name}, s.Unreachable(ctx), true)
 		}
 		if err != nil {
-			s.log.Debug("a replica does not move yet", "db", d.Name, "err", err)
+			s.log.Debug("cannot move replica yet", "db", d.Name, "err", err)
 			return
 		}
 	}

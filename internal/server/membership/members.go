@@ -231,7 +231,7 @@ func (s *Service) TransferLeadership(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 2*s.config.Cluster.ElectionTimeout)
 	defer cancel()
 	if err := s.cluster.HandOver(ctx); err != nil && !errors.Is(err, context.DeadlineExceeded) {
-		s.log.Debug("no other node leads yet", "err", err)
+		s.log.Debug("failed to transfer leadership", "err", err)
 	}
 }
 

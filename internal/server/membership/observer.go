@@ -141,12 +141,12 @@ func (o *observing) propose(ctx context.Context, cmd state.Command) bool {
 	defer cancel()
 	result, err := s.cluster.Propose(bounded, cluster.Proposal{Command: cmd})
 	if err != nil {
-		s.log.Debug("a decision of the observer was not confirmed", "command", cmd.Type(), "err", err)
+		s.log.Debug("observer decision was not confirmed", "command", cmd.Type(), "err", err)
 		return false
 	}
 	list := s.cluster.State().Decisions()
 	for _, d := range slices.DeleteFunc(slices.Clone(list), func(d state.Decision) bool { return d.Index != result.Index }) {
-		s.log.Info("the observer has decided", "decision", d.Text())
+		s.log.Info("observer decision committed", "decision", d.Text())
 	}
 	return true
 }

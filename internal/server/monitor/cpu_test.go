@@ -20,6 +20,6 @@ func TestReadCPUTimes(t *testing.T) {
 	f("", self, CPUTimes{}, false)
 	f("cpu  100 0 50 800 50 0 0 0", "7 (a", CPUTimes{}, false)
 	if _, ok := readCPUTimes(fstest.MapFS{}); ok {
-		t.Error("read from nothing")
+		t.Error("got CPU times from an empty file system")
 	}
 }

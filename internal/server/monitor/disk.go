@@ -97,7 +97,7 @@ func (s *Service) RunDiskProbe(ctx context.Context) {
 			_, err = file.WriteAt(block, 0)
 		}
 		if err != nil { // a disk that fails is not stalled, and the writers of real data report its errors
-			s.log.Debug("the probe of the disk failed", "err", err)
+			s.log.Debug("disk probe failed", "err", err)
 		}
 	}
 }

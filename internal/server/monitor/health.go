@@ -43,7 +43,7 @@ func (s *Service) RunHealthReports(ctx context.Context) {
 		r.Unreached = s.cutNodes()
 		r.CatchingUp = s.node.CatchUps()
 		if err := s.cluster.Tell(r); err != nil {
-			s.log.Error("failed to tell other nodes the state of this one", "err", err)
+			s.log.Error("failed to publish the health report of this node", "err", err)
 			return
 		}
 		if len(r.CatchingUp) > 0 {

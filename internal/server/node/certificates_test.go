@@ -191,7 +191,7 @@ func TestCertificateFile_IsShownForItsNamesAndReloaded(t *testing.T) {
 	first := s.fresh()
 	s.must(s.try(s.path(first)))
 	if !s.shows(first, "db.test") || s.shows(first, "other.test") || s.shows(first, "") || s.shows(first, "db.test", "rookery-any/1") {
-		t.Error("the certificate is not shown for exactly its name, or is shown to a node")
+		t.Error("the certificate is not presented for exactly its name, or is presented to a node")
 	}
 	s.wantCaller(first, "ClusterNode")
 	s.wantCaller(s.fresh(), mistake.Unregistered.Code)
@@ -210,7 +210,7 @@ func TestCertificateFile_IsShownForItsNamesAndReloaded(t *testing.T) {
 	s.path(second)
 	s.awaitShown(second)
 	if !s.shows(second, "") || s.shows(second, "other.test") || s.shows(second, "", "rookery-any/1") {
-		t.Error("a certificate without names is not shown for its common name and for none")
+		t.Error("a certificate without names is not presented for its common name and for an empty name")
 	}
 	public := s.issue(s.ca, 30, nil, func(c *x509.Certificate) {
 		c.ExtKeyUsage, c.IPAddresses = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, []net.IP{net.IPv4(127, 0, 0, 1)}
@@ -220,7 +220,7 @@ func TestCertificateFile_IsShownForItsNamesAndReloaded(t *testing.T) {
 	s.wantCaller(first, mistake.Unregistered.Code)
 	s.wantCaller(public, mistake.Unregistered.Code)
 	if !s.shows(public, "") {
-		t.Error("the certificate is not shown for its address")
+		t.Error("the certificate is not presented for its address")
 	}
 }
 
@@ -282,7 +282,7 @@ func TestReplace_TheLastChangeWins(t *testing.T) {
 			s.must(s.try(settings...))
 		}
 		if !s.shows(want, "db.test") {
-			t.Error("another certificate is shown")
+			t.Error("the wrong certificate is presented")
 		}
 		s.wantCaller(want, "ClusterNode")
 		s.wantCaller(gone, mistake.Unregistered.Code)

@@ -17,7 +17,7 @@ import (
 // lost power.
 func TestStream_NoticesAVanishedHost(t *testing.T) {
 	if testing.Short() {
-		t.Skip("the kernel's time is real")
+		t.Skip("waits for kernel timers in real time")
 	}
 	n := nodetest.Start(t, t.TempDir())
 	standby := securedShop(t, n, &http.Transport{TLSClientConfig: n.TLS(n.Admin)})
@@ -39,7 +39,7 @@ func TestStream_NoticesAVanishedHost(t *testing.T) {
 		refused = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}})
 	})
 	if err := errors.Join(err, refused); err != nil {
-		t.Skipf("this kernel filters no sockets: %v", err)
+		t.Skipf("this kernel does not support socket filters: %v", err)
 	}
 	begun := time.Now()
 	standby.http.Timeout = time.Minute // TCP alone would take 15 minutes to notice

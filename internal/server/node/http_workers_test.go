@@ -254,7 +254,7 @@ func securedShop(t *testing.T, n *nodetest.Node, transport *http.Transport) *sho
 
 func TestStream_EndsWhenRightsAreRevoked(t *testing.T) {
 	if testing.Short() {
-		t.Skip("a secured node")
+		t.Skip("starts a secured node")
 	}
 	n := nodetest.Start(t, t.TempDir())
 	admin := securedShop(t, n, &http.Transport{TLSClientConfig: n.TLS(n.Admin)})
@@ -268,14 +268,14 @@ func TestStream_EndsWhenRightsAreRevoked(t *testing.T) {
 	n.Register(who, grant(access.Read))
 	// the server sends one heartbeat byte per second
 	if rest, err := io.ReadAll(io.LimitReader(w, 30)); err == nil {
-		t.Errorf("the stream went on with %q", rest)
+		t.Errorf("the stream continued with %q", rest)
 	}
 	user.want(http.StatusForbidden, "POST", "stream?name=s", "")
 }
 
 func TestStream_LeadsToTheOwner(t *testing.T) {
 	if testing.Short() {
-		t.Skip("a cluster in real time")
+		t.Skip("runs a cluster in real time")
 	}
 	nodes := nodetest.Start(t, t.TempDir()).Grow(1)
 	first, owner := nodes[0], nodes[1]
@@ -294,7 +294,7 @@ func TestStream_LeadsToTheOwner(t *testing.T) {
 
 func TestSecret_ComesFromTheStoreBeforeTheDirectory(t *testing.T) {
 	if testing.Short() {
-		t.Skip("a secured node")
+		t.Skip("starts a secured node")
 	}
 	dir := t.TempDir()
 	for _, name := range []string{"both", "file"} {

@@ -225,7 +225,7 @@ func TestRotation_IsDueAfterNineYears(t *testing.T) {
 	n.Close()
 	const warning = "authority expires soon"
 	if log := n.Log.Await(t, ""); strings.Contains(log, warning) {
-		t.Errorf("a new authority is warned of:\n%s", log)
+		t.Errorf("got an expiration warning for a new CA:\n%s", log)
 	}
 	old, err := nodetest.TryStart(t, n.Dir, ahead(cert.AuthorityLifetime-24*time.Hour))
 	if err != nil {

@@ -161,7 +161,7 @@ func (n *Node) serveNodes(o Options) error {
 func (n *Node) acceptNodes(l net.Listener) {
 	err := n.Server.Cluster().Serve(l)
 	if _, closed := errors.AsType[*transport.ClosedError](err); !closed && !errors.Is(err, net.ErrClosed) {
-		n.log.Error("other nodes cannot connect any more", "err", err)
+		n.log.Error("stopped accepting connections from other nodes", "err", err)
 	}
 }
 
@@ -224,7 +224,7 @@ func (n *Node) Kill() error {
 	err := n.http.Close()
 	for range cap(n.served) {
 		if err := <-n.served; !errors.Is(err, http.ErrServerClosed) {
-			n.log.Debug("a listener ended", "err", err)
+			n.log.Debug("HTTP listener failed", "err", err)
 		}
 	}
 	return errors.Join(err, n.closePorts(), n.Server.Close())

@@ -9,7 +9,7 @@ import (
 
 func TestReplace_ASecuredNodeGetsItsEncryptedDatabaseBack(t *testing.T) {
 	if testing.Short() {
-		t.Skip("waits for a node to be missed")
+		t.Skip("waits for a node to be marked as down")
 	}
 	t.Parallel()
 	nodes := nodetest.Start(t, t.TempDir()).Grow(2)

@@ -54,7 +54,7 @@ func dialWorker(t *testing.T, info string, secured *tls.Config, text string) *tc
 		secured.ServerName, secured.MaxVersion = "127.0.0.1", tls.VersionTLS12
 		secured.VerifyConnection = func(s tls.ConnectionState) error {
 			if base64.StdEncoding.EncodeToString(s.PeerCertificates[0].Raw) != told.Certificate {
-				t.Error("the node shows another certificate than it has told")
+				t.Error("the node presents a different certificate than it advertised")
 			}
 			return nil
 		}

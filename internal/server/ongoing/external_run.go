@@ -106,7 +106,7 @@ func (l *outgoingLink) keepUp(ctx context.Context, certificate string) error {
 		if err = l.to.Redact(err); !errors.Is(err, errTermsChanged) {
 			if l.hold.Report(err); err.Error() != told {
 				told = err.Error()
-				l.s.log.Warn("replication with another cluster failed, and is retried", "db", l.d.Name, "task", l.def.Name, "err", err)
+				l.s.log.Warn("replication with another cluster failed, retrying", "db", l.d.Name, "task", l.def.Name, "err", err)
 				l.publish(ctx)
 			}
 		}

@@ -43,7 +43,7 @@ func Jobs(r *Replica) []job.Job {
 			Name:   kind.Name,
 			Place:  job.OneNode,
 			Tasks:  func(d *state.Database) iter.Seq[job.Definition] { return r.definitions(d, kind.Name) },
-			Failed: "task stopped, and starts again",
+			Failed: "task failed, restarting",
 		})
 	}
 	return jobs

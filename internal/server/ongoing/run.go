@@ -20,7 +20,7 @@ func (o boundTask) run(ctx context.Context, hold *job.Task) error {
 	}
 	// only a change of the cluster's state can fix this, and that change ends the pass
 	if err := lacksConnection(o.d, o.def); err != nil {
-		o.s.log.Warn("a task waits for its credentials", "db", o.d.Name, "task", o.def.Name, "err", err)
+		o.s.log.Warn("task is waiting for its credentials", "db", o.d.Name, "task", o.def.Name, "err", err)
 		hold.Report(err)
 		<-ctx.Done()
 		return nil

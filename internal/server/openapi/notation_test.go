@@ -49,7 +49,7 @@ func TestDocument_TellsOfAllSlips(t *testing.T) {
 	})
 	for _, want := range []string{"Broken", "GET /a x", "no status"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v does not tell of %s", err, want)
+			t.Errorf("%v does not mention %s", err, want)
 		}
 	}
 }

@@ -107,7 +107,7 @@ func encode(doc any) []byte {
 	e := json.NewEncoder(&out)
 	e.SetEscapeHTML(false)
 	if err := e.Encode(doc); err != nil {
-		panic("BUG: sample document does not encode: " + err.Error())
+		panic("BUG: cannot encode sample document: " + err.Error())
 	}
 	return bytes.TrimRight(out.Bytes(), "\n")
 }

@@ -31,7 +31,7 @@ func all(t *testing.T) map[string]map[string]any {
 			t.Fatalf("%s is not JSON: %v\n%s", id, err, text)
 		}
 		if docs[id] != nil {
-			t.Fatalf("%s comes twice", id)
+			t.Fatalf("%s is yielded twice", id)
 		}
 		docs[id] = doc
 	}
@@ -240,7 +240,7 @@ func TestPictures_BelongToDocuments(t *testing.T) {
 	docs, contents := all(t), map[string]bool{}
 	for p := range sampledata.Pictures() {
 		if docs[p.DocumentID] == nil {
-			t.Errorf("%s belongs to %s, which is not there", p.Name, p.DocumentID)
+			t.Errorf("%s belongs to %s, which does not exist", p.Name, p.DocumentID)
 		}
 		contents[string(p.Content)] = true
 		if err := xml.Unmarshal(p.Content, new(struct{ XMLName xml.Name })); err != nil {

@@ -69,7 +69,7 @@ func (s *Service) serveJoin(ctx context.Context, conn net.Conn, server Joins) {
 		entry.Outcome, entry.Reason = audit.Refused, err.Error()
 		server.Audit(entry)
 		join.Refuse(conn, err)
-		s.o.Logger.Warn("a node cannot join", "from", entry.From, "err", err)
+		s.o.Logger.Warn("failed to admit joining node", "from", entry.From, "err", err)
 	}
 }
 

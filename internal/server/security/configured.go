@@ -83,7 +83,7 @@ func (s *Service) reload(ctx context.Context, always bool) error {
 		return nil
 	}
 	if shared { // only a warning, because test drivers and container platforms provide such files
-		s.o.Logger.Warn("server certificate not protected", "err", mistake.SharedFile.Errorf("other users can read %s", source))
+		s.o.Logger.Warn("server certificate file is readable by other users", "err", mistake.SharedFile.Errorf("other users can read %s", source))
 	}
 	s.o.Logger.Info("server certificate loaded", "from", source, "thumbprint", cert.Thumbprint(pair.Leaf), "expires", pair.Leaf.NotAfter, "admin", isCredential(pair.Leaf))
 	return nil

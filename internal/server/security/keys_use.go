@@ -59,7 +59,7 @@ func (s *Service) RunKeyUse(ctx context.Context) {
 		select {
 		case <-tick.C:
 			if err := s.ShareKeyUse(ctx); err != nil {
-				s.o.Logger.Debug("last use of API keys not stored", "err", err) // retried at the next tick
+				s.o.Logger.Debug("failed to store last use of API keys", "err", err) // retried at the next tick
 			}
 		case <-ctx.Done():
 			return

@@ -63,12 +63,12 @@ func (s *Service) tendNode(ctx context.Context) {
 			warned = now
 		}
 		if err := s.renewNode(); err != nil {
-			s.o.Logger.Warn("node certificate not renewed", "expires", s.node.Load().Leaf.NotAfter, "err", err)
+			s.o.Logger.Warn("failed to renew node certificate", "expires", s.node.Load().Leaf.NotAfter, "err", err)
 		}
 		err := errors.Join(s.recordAdmission(ctx), s.finishRotation(ctx))
 		if err != nil && ctx.Err() == nil && err.Error() != said {
 			said = err.Error()
-			s.o.Logger.Info("the cluster does not know the node's certificate yet", "err", err)
+			s.o.Logger.Info("failed to record node certificate or finish CA rotation; retrying", "err", err)
 		}
 		wait := clock.C
 		// poll, because leadership can change without a change of the cluster state

@@ -88,7 +88,7 @@ func (s *Service) runPublic(ctx context.Context) {
 			} else if ctx.Err() == nil {
 				retryAt, pause = s.o.Now().Add(pause), min(2*pause, orderRetryMax)
 				p.failure.Store(new(err.Error()))
-				s.o.Logger.Error("public certificate not obtained", "retry", retryAt, "err", err)
+				s.o.Logger.Error("failed to obtain public certificate", "retry", retryAt, "err", err)
 			}
 		}
 		select {

@@ -183,6 +183,6 @@ func (s *Service) announceReplacement(ctx context.Context) error {
 		return err
 	}
 	r.announceAt = time.Time{}
-	s.o.Logger.Info("server certificate passed to its program", "thumbprint", cert.Thumbprint(pair.Leaf))
+	s.o.Logger.Info("passed server certificate to Change.Exec", "thumbprint", cert.Thumbprint(pair.Leaf))
 	return nil
 }

@@ -65,7 +65,7 @@ func Job(r *Replica) job.Job {
 		Place:  job.OneNode,
 		Tasks:  r.definitions,
 		Seek:   func(o job.Options, from string) (string, error) { return feed.Start(o.DB, job.FeedPoint(from)) },
-		Failed: "subscription stopped, and starts again",
+		Failed: "subscription failed, restarting",
 	}
 }
 

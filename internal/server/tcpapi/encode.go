@@ -37,7 +37,7 @@ func (e *encoder) send(m any) error { return e.sendUnless(nil, m) }
 func (e *encoder) sendUnless(unacknowledged *atomic.Bool, m any) error {
 	text, err := json.Marshal(m)
 	if err != nil {
-		panic("BUG: a message is no JSON: " + err.Error())
+		panic("BUG: cannot encode message as JSON: " + err.Error())
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()

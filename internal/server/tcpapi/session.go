@@ -79,7 +79,7 @@ func (s *session) run(ctx context.Context) {
 	} else if isDefect(err) {
 		level = slog.LevelError
 	}
-	s.server.log.Log(open, level, "a worker's connection has ended", "db", s.database, "subscription", s.name, "from", s.conn.RemoteAddr().String(), "err", err)
+	s.server.log.Log(open, level, "worker connection ended", "db", s.database, "subscription", s.name, "from", s.conn.RemoteAddr().String(), "err", err)
 	s.sayWhy(err)
 	closed()
 	s.work.Wait()

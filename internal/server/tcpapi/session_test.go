@@ -284,18 +284,18 @@ func TestSession_Ends(t *testing.T) {
 			c.ack()
 			c.Close()
 			if s.wantClosed(true); len(s.acked) != 1 {
-				s.t.Fatal("it is lost")
+				s.t.Fatal("the acknowledgment was lost")
 			}
 		}
 	})
-	each(t, "the reason waits for the handler, the subscription does not", func(s *stage) {
+	each(t, "the worker closes immediately, but the final message waits for the handler", func(s *stage) {
 		c := s.busy()
 		s.end(&subscription.ClosedError{CanReconnect: true})
 		s.wantClosed(true)
 		began := time.Now()
 		time.AfterFunc(time.Minute, c.ack)
 		if c.want("Closed"); time.Since(began) != time.Minute || len(s.acked) > 0 {
-			s.t.Errorf("told after %v, with %d acknowledgements", time.Since(began), len(s.acked))
+			s.t.Errorf("got the final message after %v, with %d acknowledgements", time.Since(began), len(s.acked))
 		}
 	})
 	each(t, "a worker that stops reading", func(s *stage) {
@@ -318,7 +318,7 @@ func TestSession_Ends(t *testing.T) {
 		c.want("expected Acknowledge")
 		c.wantEnd()
 	})
-	each(t, "a shutdown takes a last acknowledgement", func(s *stage) {
+	each(t, "a shutdown accepts a last acknowledgment", func(s *stage) {
 		c := s.busy()
 		go s.server.Shutdown()
 		<-time.After(stopGrace / 2)

@@ -72,7 +72,7 @@ func TestThrottle_BoundsThoseThatWait(t *testing.T) {
 			}
 			synctest.Wait()
 			if _, busy := errors.AsType[*BusyError](th.Wait(ctx, next, "ann")); !busy {
-				t.Errorf("%s has found a place", next)
+				t.Errorf("%s got a waiting slot", next)
 			}
 		}
 		fill(waitingOfSourceMax, func(int) string { return "first" }, "first")
@@ -82,7 +82,7 @@ func TestThrottle_BoundsThoseThatWait(t *testing.T) {
 		synctest.Wait()
 		wantDelay(t, &th, "first", "ann", delayFirst)
 		if len(th.waiting) > 0 {
-			t.Errorf("%d sources still have places", len(th.waiting))
+			t.Errorf("%d sources still hold waiting slots", len(th.waiting))
 		}
 	})
 }

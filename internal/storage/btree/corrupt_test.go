@@ -183,7 +183,7 @@ func TestTree_SurvivesDamage(t *testing.T) {
 			mustPut(t, tree, fmt.Sprintf("%0900d", i*7%60), strings.Repeat("v", i*50))
 		}
 		if tree.State().Depth < 3 {
-			t.Fatal("the tree is too low for this test")
+			t.Fatal("the tree is too shallow for this test")
 		}
 		for range 1 + round%4 {
 			no := page.No(3 + random.IntN(int(pages.next)-3))

@@ -142,7 +142,7 @@ func TestFixedTree_MatchesMap(t *testing.T) {
 				pages.commit(t)
 				state, rest, err := btree.DecodeFixedState(btree.AppendFixedState(nil, tree.State()))
 				if err != nil || len(rest) != 0 {
-					rt.Fatalf("state does not survive: %v", err)
+					rt.Fatalf("state does not round-trip: %v", err)
 				}
 				tree = btree.NewFixed(pages, state)
 			},
@@ -197,7 +197,7 @@ func TestFixedDelete_FreesLeavesWithOneEntry(t *testing.T) {
 		}
 	}
 	if got := tree.State().LeafPages; got != 4 {
-		t.Fatalf("%d leaves; the tree has not the form that this test is about", got)
+		t.Fatalf("%d leaves; the tree does not have the shape that this test needs", got)
 	}
 	if ok, err := tree.Delete(1); !ok || err != nil {
 		t.Fatal(ok, err)
@@ -280,7 +280,7 @@ func TestFixedTree_PassesErrorsOfTheVerbsOn(t *testing.T) {
 		pages := newMemPages()
 		pages.failAt = i
 		if err := workload(pages); !errors.Is(err, errInjected) {
-			t.Fatalf("verb call %d of %d failed; the tree said %v", i, calls, err)
+			t.Fatalf("page operation %d of %d failed, but the tree returned %v", i, calls, err)
 		}
 	}
 }

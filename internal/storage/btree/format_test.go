@@ -64,11 +64,11 @@ func TestState_IsWhereTheDocumentSays(t *testing.T) {
 func TestEntry_IsWhereTheDocumentSays(t *testing.T) {
 	want := [][2]string{{"0", "2"}, {"2", "2"}, {"4", "K"}, {"4 + K", "V"}}
 	if diff := cmp.Diff(want, documentTable(t, "entry offset")); diff != "" {
-		t.Fatalf("the document moved:\n%s", diff)
+		t.Fatalf("the documented offsets have changed:\n%s", diff)
 	}
 	want = [][2]string{{"0", "8"}, {"8", "4"}}
 	if diff := cmp.Diff(want, documentTable(t, "reference offset")); diff != "" {
-		t.Fatalf("the document moved:\n%s", diff)
+		t.Fatalf("the documented offsets have changed:\n%s", diff)
 	}
 	pages := newMemPages()
 	tree := btree.New(pages, btree.State{})

@@ -49,7 +49,7 @@ func TestSkip_IsManySteps(t *testing.T) {
 				back, edge = c.Next, 0
 			}
 			if !back() || at() != name(edge) {
-				t.Fatalf("behind the end there is no way back")
+				t.Fatalf("cannot step back after skipping past the end")
 			}
 		}
 		c, d := tree.View().Cursor(), fixed.View().Cursor()

@@ -163,7 +163,7 @@ func TestTree_MatchesMap(t *testing.T) {
 				pages.commit(t)
 				state, rest, err := btree.DecodeState(btree.AppendState(nil, tree.State()))
 				if err != nil || len(rest) != 0 {
-					rt.Fatalf("state does not survive: %v", err)
+					rt.Fatalf("state does not round-trip: %v", err)
 				}
 				tree = btree.New(pages, state)
 			},
@@ -255,7 +255,7 @@ func TestPut_LeavesFullPagesBehind(t *testing.T) {
 	}
 	f("ascending", func(i int) uint64 { return uint64(i) })
 	f("descending", func(i int) uint64 { return uint64(count - i) })
-	f("four ascending runs by turns", func(i int) uint64 { return uint64(i%4)<<40 + uint64(i/4) })
+	f("four interleaved ascending sequences", func(i int) uint64 { return uint64(i%4)<<40 + uint64(i/4) })
 	f("eight ascending runs one after the other, from the last", func(i int) uint64 { return uint64(8-i/2500)<<40 + uint64(i) })
 }
 
@@ -455,7 +455,7 @@ func TestDelete_BorrowsNothingWhenTheBranchIsFull(t *testing.T) {
 		put(fmt.Sprintf("b%d", i), "v")
 	}
 	if s := tree.State(); s.Depth != 2 || s.LeafPages != 5 {
-		t.Fatalf("the tree has not the form that this test is about: %+v", s)
+		t.Fatalf("the tree does not have the shape that this test needs: %+v", s)
 	}
 	mustDelete(t, tree, "b2")
 	delete(model, "b2")
@@ -538,7 +538,7 @@ func TestTree_PassesErrorsOfTheVerbsOn(t *testing.T) {
 		pages := newMemPages()
 		pages.failAt = i
 		if err := workload(pages); !errors.Is(err, errInjected) {
-			t.Fatalf("verb call %d of %d failed; the tree said %v", i, calls, err)
+			t.Fatalf("page operation %d of %d failed, but the tree returned %v", i, calls, err)
 		}
 	}
 }

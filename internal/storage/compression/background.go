@@ -54,7 +54,7 @@ func (b *background) stop() {
 func (s *Service) runTrainer() {
 	for s.background.goesOn() {
 		if _, err := s.Train(); err != nil {
-			s.opts.Logger.Warn("no dictionary trained", "dir", s.opts.Dir, "err", err)
+			s.opts.Logger.Warn("failed to train dictionary", "dir", s.opts.Dir, "err", err)
 		}
 	}
 }

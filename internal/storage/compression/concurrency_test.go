@@ -228,7 +228,7 @@ func TestService_KeepsABoundedNumberOfCoders(t *testing.T) {
 			w.put(t, fmt.Sprintf("name%d", i), key, all[key])
 		}
 		if got := w.session.Encoders(); got > compression.EncodersMax {
-			t.Errorf("the session holds %d encoders, at most %d are right", got, compression.EncodersMax)
+			t.Errorf("the session holds %d encoders, want at most %d", got, compression.EncodersMax)
 		}
 	})
 	s.wantAll(t, all)

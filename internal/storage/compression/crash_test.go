@@ -157,6 +157,6 @@ func whichState(t *testing.T, s *store, tx storage.Tx, states []map[string][]byt
 			return i
 		}
 	}
-	t.Fatal("the state is none of those that were committed")
+	t.Fatal("the recovered state matches no committed state")
 	return 0
 }

@@ -66,7 +66,7 @@ func TestDrift_TrainingInVainWaits(t *testing.T) {
 	}
 	stats := s.svc.Stats()
 	if stats.InVain == 0 || stats.InVain > 3 || stats.Trainings != stats.InVain+1 {
-		t.Errorf("%d trainings, %d of them in vain, for 3840 values of noise", stats.Trainings, stats.InVain)
+		t.Errorf("%d trainings, %d of them without gain, for 3840 values of noise", stats.Trainings, stats.InVain)
 	}
 	s.wantAll(t, all)
 }

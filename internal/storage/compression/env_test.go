@@ -341,6 +341,6 @@ func (s *store) statsOf(t tester, name string) compression.NameStats {
 			return n
 		}
 	}
-	t.Fatalf("nothing is known of %q", name)
+	t.Fatalf("no statistics for %q", name)
 	return compression.NameStats{}
 }

@@ -138,7 +138,7 @@ func TestSealer_CopiesAreEncrypted(t *testing.T) {
 			t.Fatal(err)
 		}
 		if strings.Contains(string(file), "companies/") {
-			t.Errorf("%s holds pieces of values in clear", name)
+			t.Errorf("%s contains plaintext fragments of values", name)
 		}
 	}
 	s.reopen(t)

@@ -70,7 +70,7 @@ func (s *Service) openCopies() error {
 		return newer
 	}
 	if err != nil {
-		s.opts.Logger.Error("registry of dictionaries is damaged", "dir", s.opts.Dir, "err", err)
+		s.opts.Logger.Error("dictionary registry is corrupt", "dir", s.opts.Dir, "err", err)
 		return nil
 	}
 	s.nextID = max(s.nextID, next)
@@ -83,7 +83,7 @@ func (s *Service) openCopies() error {
 	if err := s.writeCopies(nil); isNewer(err) {
 		return err
 	} else if err != nil { // the registry has the dictionaries, and the next training tries again
-		s.opts.Logger.Warn("copies of dictionaries cannot be mended", "dir", s.opts.Dir, "err", err)
+		s.opts.Logger.Warn("failed to repair dictionary copies", "dir", s.opts.Dir, "err", err)
 	}
 	return nil
 }
@@ -110,7 +110,7 @@ func (s *Service) Close() error {
 // Begin starts a session that compresses values within tx. The caller must end it with Committed if
 // tx commits, and with Drop otherwise.
 func (s *Service) Begin(tx *storage.WriteTx) *Session {
-	invariant.Assert(!s.opts.ReadOnly, "session on a service that is open to read only")
+	invariant.Assert(!s.opts.ReadOnly, "session started on a read-only service")
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	session := &Session{service: s, tx: tx, id: tx.ID(), byName: map[string]*lane{}}

@@ -78,7 +78,7 @@ func (s *Session) Copied(dictionary uint32) error { return s.count(dictionary, t
 func (s *Session) Release(dictionary uint32) error { return s.count(dictionary, false) }
 
 func (s *Session) count(dictionary uint32, more bool) error {
-	invariant.Assert(!s.ended, "values counted in a session that has ended")
+	invariant.Assert(!s.ended, "reference count changed after the session ended")
 	if dictionary == 0 {
 		return nil
 	}
@@ -88,7 +88,7 @@ func (s *Session) count(dictionary uint32, more bool) error {
 // DropUnused removes the dictionaries that no value needs any more, and returns their number. They
 // remain in the copies until these are next rewritten.
 func (s *Session) DropUnused() (int, error) {
-	invariant.Assert(!s.ended, "drop in a session that has ended")
+	invariant.Assert(!s.ended, "DropUnused called after the session ended")
 	return dropUnused(s.tx)
 }
 
@@ -123,7 +123,7 @@ func (s *Session) end() {
 // stateFor returns the session's state for name. On first use, it looks up the current dictionary
 // in the transaction, and registers a waiting candidate.
 func (s *Session) lane(name string) (*lane, error) {
-	invariant.Assert(!s.ended, "compress in a session that has ended")
+	invariant.Assert(!s.ended, "Compress called after the session ended")
 	if l := s.byName[name]; l != nil {
 		return l, nil
 	}

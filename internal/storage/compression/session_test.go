@@ -74,7 +74,7 @@ func TestCompress_ForgetsWhatWasRolledBack(t *testing.T) {
 	s.wantAll(t, all)
 	s.check(t)
 	if s.dictionaryOf(t, "latera0") == 0 {
-		t.Error("what was trained is lost with the transaction")
+		t.Error("the trained dictionary was lost with the rolled back transaction")
 	}
 }
 
@@ -94,7 +94,7 @@ func TestCompress_GivesNoIDTwice(t *testing.T) {
 	s.train(t, 1)
 	maps.Copy(all, s.putMany(t, "Orders", "new", orders, 20))
 	if id := s.dictionaryOf(t, "newa0"); id != 2 {
-		t.Errorf("dictionary %d, want 2: number 1 was another one", id)
+		t.Errorf("dictionary %d, want 2: ID 1 was already used", id)
 	}
 	s.reopen(t)
 	s.wantAll(t, all)

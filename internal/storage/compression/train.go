@@ -165,7 +165,7 @@ func (s *Service) giveID() uint32 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	id := s.nextID
-	invariant.Assert(id < math.MaxUint32, "all ids of dictionaries are given")
+	invariant.Assert(id < math.MaxUint32, "dictionary IDs are exhausted")
 	s.nextID++
 	return id
 }

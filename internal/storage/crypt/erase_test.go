@@ -110,7 +110,7 @@ func TestKeys_StayOutOfTheHeap(t *testing.T) {
 			secrets[name] = maskedCopy(memory[:32], mask)
 		}
 		if len(inHeap(t, secrets, mask)) != 3 {
-			t.Error("the search does not find keys that are in the heap: it is worth nothing")
+			t.Error("the search misses keys that are known to be in the heap")
 		}
 		fresh.Wipe()
 		if found := inHeap(t, secrets, mask); found != nil {

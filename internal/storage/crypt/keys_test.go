@@ -69,7 +69,7 @@ func FuzzOpenPage(f *testing.F) {
 		for _, a := range algorithms {
 			k, dst := newKeys(a), make([]byte, len(run)+page.SizeBytes)
 			if k.OpenPage(dst, run, page.No(no)) == nil {
-				t.Fatal("opened what nobody sealed")
+				t.Fatal("opened data that was never sealed")
 			}
 			if len(run) < page.SizeBytes {
 				return
@@ -104,7 +104,7 @@ func FuzzOpenRecord(f *testing.F) {
 		for _, a := range algorithms {
 			k, tag := newKeys(a), [16]byte{}
 			if k.OpenRecord(append([]byte(nil), plain...), tag, nonce(1), tx, associated) == nil {
-				t.Fatal("opened what nobody sealed")
+				t.Fatal("opened data that was never sealed")
 			}
 			sealed := append([]byte(nil), plain...)
 			k.SealRecord(sealed, &tag, nonce(1), tx, associated)

@@ -28,7 +28,7 @@ func TestNonces_AreRandomBytesAndTheCount(t *testing.T) {
 		}
 	}
 	if _, err := n.Flush(); !errors.Is(err, io.EOF) {
-		t.Errorf("without chance: got %v, want EOF", err)
+		t.Errorf("with the random source exhausted: got %v, want EOF", err)
 	}
 }
 

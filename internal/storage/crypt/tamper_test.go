@@ -147,7 +147,7 @@ func TestOpenRecord_FindsEveryFlippedBit(t *testing.T) {
 			t.Errorf("as sealed: %v", err)
 		}
 		if err := open(56); err == nil || err.Error() != "encrypted record of transaction 56: the tag does not agree" {
-			t.Errorf("as that of another transaction: %v", err)
+			t.Errorf("opened as another transaction: %v", err)
 		}
 	})
 }

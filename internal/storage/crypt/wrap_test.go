@@ -78,7 +78,7 @@ func TestWrap_LeavesNoKeyInTheHeap(t *testing.T) {
 	crypt.PassingWrap(secrets, master, &nonce, func(b []byte) []byte { return maskedCopy(b, mask) })
 	wrapped := crypt.AppendWrapped(nil, master, key, &nonce, nil)
 	if len(inHeap(t, secrets, mask)) != 2 {
-		t.Error("the search does not find keys that are in the heap: it is worth nothing")
+		t.Error("the search misses keys that are known to be in the heap")
 	}
 	if !crypt.Unwrap(key, master, &nonce, wrapped, nil) {
 		t.Error("does not unwrap")

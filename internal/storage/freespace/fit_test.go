@@ -108,7 +108,7 @@ func TestFit_LooksAtABoundedNumberOfWords(t *testing.T) {
 		t.Helper()
 		_, looks, _ := freespace.FitLooks(cells, freespace.SpanPages, n, near)
 		if most = max(most, looks); looks > looksMax {
-			t.Errorf("%s: Fit(%d near %d) looked at %d words, want at most %d", name, n, near, looks, looksMax)
+			t.Errorf("%s: Fit(%d near %d) read %d words, want at most %d", name, n, near, looks, looksMax)
 		}
 	}
 	places := []int{0, 1, 64, 1000, freespace.SpanPages / 2, freespace.SpanPages - 65, freespace.SpanPages}
@@ -136,7 +136,7 @@ func TestFit_LooksAtABoundedNumberOfWords(t *testing.T) {
 	}
 	t.Logf("at most %d words in one search, of %d in a span", most, freespace.SpanPages/64)
 	if most < freespace.SpanPages/64 {
-		t.Error("no search was a long one")
+		t.Error("no search scanned the whole span")
 	}
 }
 

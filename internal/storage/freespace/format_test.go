@@ -21,7 +21,7 @@ func TestFormat_AgreesWithTheDocument(t *testing.T) {
 		fmt.Sprintf("| longest run | %d |", freespace.RunPagesMax),
 	} {
 		if !strings.Contains(string(text), row) {
-			t.Errorf("the document does not say %q", row)
+			t.Errorf("the format document does not contain %q", row)
 		}
 	}
 }

@@ -60,10 +60,10 @@ func (l *ledger) alloc(t *testing.T, n int, near page.No) {
 	no := alloc(t, l.space, n, near)
 	for i := no; i < no+page.No(n); i++ {
 		if int(i) >= len(l.busy) {
-			t.Fatalf("Alloc(%d) = %d: the file grows and grows", n, no)
+			t.Fatalf("Alloc(%d) = %d: the file grows without bound", n, no)
 		}
 		if l.busy[i] || (i-freespace.FirstPage)%freespace.SpanPages == 0 {
-			t.Fatalf("Alloc(%d) = %d: page %d was given out before, or is a bitmap page", n, no, i)
+			t.Fatalf("Alloc(%d) = %d: page %d is already allocated, or is a bitmap page", n, no, i)
 		}
 		l.busy[i] = true
 	}
@@ -71,7 +71,7 @@ func (l *ledger) alloc(t *testing.T, n int, near page.No) {
 	l.runs = append(l.runs, freespace.FreeRun{No: no, Pages: n})
 	grown := l.space.NextPage() - next
 	if grown > 0 && free >= n && l.fits(n, next) {
-		t.Fatalf("Alloc(%d) = %d grew the file by %d pages although free ones would do", n, no, grown)
+		t.Fatalf("Alloc(%d) = %d grew the file by %d pages although a free run was available", n, no, grown)
 	}
 	spans := int((l.space.NextPage()-1-freespace.FirstPage)/freespace.SpanPages) + 1
 	if l.pages.created != spans || grown == 0 && l.pages.created != bitmaps {
@@ -197,7 +197,7 @@ func TestSpace_AssertsThatItDoesNotReenterItself(t *testing.T) {
 		alloc(t, s, 100, 0)
 		defer func() {
 			if text, _ := recover().(string); !strings.HasPrefix(text, "BUG: ") {
-				t.Errorf("%s: recovered %q, want a bug", name, text)
+				t.Errorf("%s: recovered %q, want a BUG panic", name, text)
 			}
 		}()
 		pages.inside = func() { inner(s) }
@@ -210,5 +210,5 @@ func TestSpace_AssertsThatItDoesNotReenterItself(t *testing.T) {
 	f("free within alloc", take, give)
 	f("alloc within free", give, take)
 	f("free within free", give, give)
-	f("alloc within the opening of a span", takeSpan, take)
+	f("alloc while creating a span", takeSpan, take)
 }

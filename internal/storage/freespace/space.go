@@ -78,7 +78,7 @@ func (s *Space) Alloc(n int, near page.No) (page.No, error) {
 
 // beginChange marks the start of Alloc or Free, and asserts that neither is already running.
 func (s *Space) begin() {
-	invariant.Assert(!s.changing, "the free space changes because the free space changes")
+	invariant.Assert(!s.changing, "re-entrant change of the free space")
 	s.changing = true
 }
 

@@ -207,7 +207,7 @@ func TestFree_RefusesPagesNotInUse(t *testing.T) {
 		err := s.Free(no, n)
 		var busyErr *freespace.NotBusyError
 		if !errors.As(err, &busyErr) || busyErr.No != no || fault.Of(err) != fault.Corrupt {
-			t.Errorf("Free(%d, %d): %v, want *NotBusyError", no, n, err)
+			t.Errorf("Free(%d, %d): %v, want *NotAllocatedError", no, n, err)
 		}
 	}
 	f(0, 1)
@@ -285,7 +285,7 @@ func TestSpace_PassesErrorsOfTheVerbsOn(t *testing.T) {
 		pages := newMemPages()
 		pages.failAt = i
 		if err := workload(pages); !errors.Is(err, errInjected) {
-			t.Fatalf("verb call %d failed; the space said %v", i, err)
+			t.Fatalf("page operation %d failed, but Space returned %v", i, err)
 		}
 	}
 }
@@ -335,10 +335,10 @@ func TestSpace_MatchesANaiveScan(t *testing.T) {
 				now.busy[no+i] = true
 			}
 			if mustReuse && s.NextPage() != now.next {
-				rt.Fatalf("Alloc(%d) = %d grew the file although free pages would do", n, no)
+				rt.Fatalf("Alloc(%d) = %d grew the file although a free run was available", n, no)
 			}
 			if (no-freespace.FirstPage)/freespace.SpanPages != (no+page.No(n)-1-freespace.FirstPage)/freespace.SpanPages {
-				rt.Fatalf("Alloc(%d) = %d crosses a border", n, no)
+				rt.Fatalf("Alloc(%d) = %d crosses a span boundary", n, no)
 			}
 			if len(pages.created) > bitmaps {
 				bitmap := pages.created[len(pages.created)-1]
@@ -432,7 +432,7 @@ func TestErrors_SayWhichPages(t *testing.T) {
 	f := func(err error, want string) {
 		t.Helper()
 		if !strings.Contains(err.Error(), want) {
-			t.Errorf("%q does not say %q", err, want)
+			t.Errorf("%q does not contain %q", err, want)
 		}
 	}
 	f(&freespace.NotBusyError{No: 5, Pages: 3}, "pages 5 to 7")

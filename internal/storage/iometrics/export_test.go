@@ -39,11 +39,11 @@ func TestExport_TextIsThatOfTheDocument(t *testing.T) {
 	}
 	text := strings.ReplaceAll(string(page), "\r\n", "\n")
 	if written := string(appendExport(nil, sample())); !strings.Contains(text, "```json\n"+written+"```\n") {
-		t.Errorf("the example is not what is written:\n%s", written)
+		t.Errorf("the documented example differs from the output:\n%s", written)
 	}
 	for _, kind := range iometrics.Kinds() {
 		if !strings.Contains(text, "| `"+kind.String()+"` | "+kind.Track().String()+" |") {
-			t.Errorf("there is no line on %s, drawn on %s", kind, kind.Track())
+			t.Errorf("the document has no row for kind %s with track %s", kind, kind.Track())
 		}
 	}
 }

@@ -172,7 +172,7 @@ func TestRecorder_MinutesCountByTheEnd(t *testing.T) {
 	record(0, 1)
 	want = append(want[1:], iometrics.Minute{Kind: iometrics.DataWrite, Start: begin.Add(time.Hour), Count: 1, Bytes: 1})
 	if diff := cmp.Diff(want, r.Minutes()); diff != "" {
-		t.Errorf("in the place of the first: %s", diff)
+		t.Errorf("after reusing the first minute's slot: %s", diff)
 	}
 }
 
@@ -194,7 +194,7 @@ func TestRecorder_ManyAtOnce(t *testing.T) {
 				events, lost := r.Since(seen, iometrics.EventsMax, nil)
 				for _, e := range events {
 					if seen++; e.Sequence != seen || e.Bytes < 1 || e.Bytes > writers {
-						t.Errorf("event %d of %d bytes stands where %d should", e.Sequence, e.Bytes, seen)
+						t.Errorf("event %d of %d bytes found in place of event %d", e.Sequence, e.Bytes, seen)
 						return
 					}
 				}
@@ -219,7 +219,7 @@ func TestRecorder_ManyAtOnce(t *testing.T) {
 		t.Errorf("%d events of %d bytes in all", total.Count, total.Bytes)
 	}
 	if running := r.Running(); len(running) != 0 {
-		t.Errorf("%v runs still", running)
+		t.Errorf("still running: %v", running)
 	}
 }
 
@@ -252,7 +252,7 @@ func TestWatch_TellsOfEachOnce(t *testing.T) {
 	look(0, 0)
 	clock.pass(5 * time.Second)
 	if r.SlowCount() != 0 {
-		t.Error("slow before anybody looked")
+		t.Error("counted as slow before the first poll")
 	}
 	look(1, 0)
 	look(0, 0)

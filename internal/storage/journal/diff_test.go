@@ -40,7 +40,7 @@ func wantSame(t *testing.T, ranges, before, after []byte) {
 			t.Fatalf("Apply left %d bytes, want 1", len(rest))
 		}
 		if !bytes.Equal(got, after) {
-			t.Fatal("the page is not what it became")
+			t.Fatal("applying the ranges did not produce the expected page")
 		}
 	}
 }

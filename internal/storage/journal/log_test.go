@@ -88,7 +88,7 @@ func TestReplay_FindsWhatWasAppended(t *testing.T) {
 		t.Error(diff)
 	}
 	if log.Stats().Rotations < 5 {
-		t.Errorf("%d rotations: the test is about several files", log.Stats().Rotations)
+		t.Errorf("%d rotations: the test must span several files", log.Stats().Rotations)
 	}
 }
 

@@ -130,7 +130,7 @@ func FuzzDecodeRecord(f *testing.F) {
 		again, _, _ := journal.AppendRecord(nil, sampleHeader, src, max(compressAbove, 0), nil)
 		got, err := journal.DecodeRecord(again)
 		if err != nil || !bytes.Equal(got.Payload, src) {
-			t.Fatalf("%d bytes did not come back: %v", len(src), err)
+			t.Fatalf("%d bytes did not round-trip: %v", len(src), err)
 		}
 	})
 }

@@ -34,7 +34,7 @@ func NewArena(o Options) *Arena { return &Arena{options: o} }
 // borrower owns them until Give. Errors are of kind fault.Unavailable, and *LockError when
 // Options.MustLock.
 func (a *Arena) Take(n int) ([]byte, error) {
-	invariant.Assert(n > 0 && n%FrameBytes == 0, "memory is taken that is no whole frames")
+	invariant.Assert(n > 0 && n%FrameBytes == 0, "allocation size is not a positive multiple of the frame size")
 	a.chunksMu.Lock()
 	defer a.chunksMu.Unlock()
 	frames := n / FrameBytes
@@ -80,7 +80,7 @@ func (a *Arena) Give(b []byte) {
 	if !exact {
 		i--
 	}
-	invariant.Assert(i >= 0, "memory is given that is not of this arena")
+	invariant.Assert(i >= 0, "freed memory does not belong to this arena")
 	c := a.chunks[i]
 	a.usedFrames -= int64(c.give(b))
 	// the chunk was sized for one long run, and the next such run will have a different length
@@ -108,7 +108,7 @@ func (a *Arena) Shrink() {
 func (a *Arena) Close() {
 	a.chunksMu.Lock()
 	defer a.chunksMu.Unlock()
-	invariant.Assert(a.usedFrames == 0, "an arena is closed while memory of it is lent")
+	invariant.Assert(a.usedFrames == 0, "arena closed with memory still allocated")
 	for _, c := range a.chunks {
 		c.memory.give()
 	}

@@ -28,7 +28,7 @@ func take(t *testing.T, a *secret.Arena, n int) []byte {
 		t.Fatal(err)
 	}
 	if len(b) != n || cap(b) != n {
-		t.Fatalf("took %d bytes with room for %d, want %d", len(b), cap(b), n)
+		t.Fatalf("allocated %d bytes with capacity %d, want %d", len(b), cap(b), n)
 	}
 	return b
 }
@@ -42,7 +42,7 @@ func TestArena_WipesWhatIsGiven(t *testing.T) {
 	}
 	a.Give(b)
 	if bytes.IndexByte(b, 'x') >= 0 {
-		t.Error("bytes are still there after Give")
+		t.Error("the bytes were not wiped by Free")
 	}
 	a.Give(kept)
 }
@@ -130,9 +130,9 @@ func TestArena_FindsMistakes(t *testing.T) {
 	a := newArena(t)
 	one, three := take(t, a, frame), take(t, a, 3*frame)
 	wantPanic(t, "a part of a run", func() { a.Give(three[frame:]) })
-	wantPanic(t, "less than was lent", func() { a.Give(three[:frame]) })
+	wantPanic(t, "less than was allocated", func() { a.Give(three[:frame]) })
 	wantPanic(t, "not the start of a frame", func() { a.Give(three[1:]) })
-	wantPanic(t, "memory of somebody else", func() { a.Give(make([]byte, frame)) })
+	wantPanic(t, "foreign memory", func() { a.Give(make([]byte, frame)) })
 	wantPanic(t, "no whole frame", func() { _, _ = a.Take(frame + 1) })
 	wantPanic(t, "nothing", func() { _, _ = a.Take(0) })
 	wantPanic(t, "an arena that is in use", a.Close)
@@ -200,7 +200,7 @@ func TestArena_LendsNothingTwice(t *testing.T) {
 			},
 			"give": func(t *rapid.T) {
 				if len(lent) == 0 {
-					t.Skip("nothing is lent")
+					t.Skip("nothing is allocated")
 				}
 				give(rapid.IntRange(0, len(lent)-1).Draw(t, "loan"))
 			},
@@ -231,7 +231,7 @@ func TestArena_ServesManyAtOnce(t *testing.T) {
 					a.Shrink()
 				}
 				if b[0] != id || b[len(b)-1] != id {
-					t.Errorf("user %d: memory of somebody else", id)
+					t.Errorf("goroutine %d: allocation was overwritten", id)
 				}
 				a.Give(b)
 			}
@@ -239,7 +239,7 @@ func TestArena_ServesManyAtOnce(t *testing.T) {
 	}
 	users.Wait()
 	if got := a.Stats().UsedBytes; got != 0 {
-		t.Errorf("%d bytes are still lent", got)
+		t.Errorf("%d bytes are still allocated", got)
 	}
 }
 

@@ -58,10 +58,10 @@ func (c *chunk) give(b []byte) int {
 	off := addressOf(b) - c.address
 	i := int(off / FrameBytes)
 	ours := i < len(c.lent) && off%FrameBytes == 0
-	invariant.Assert(ours, "memory is given that is not of this arena")
+	invariant.Assert(ours, "freed memory does not belong to this arena")
 	n := int(c.lent[i])
-	invariant.Assert(n > 0, "memory is given back twice")
-	invariant.Assert(n*FrameBytes == len(b), "another length is given back than was lent")
+	invariant.Assert(n > 0, "double free of arena memory")
+	invariant.Assert(n*FrameBytes == len(b), "freed length differs from the allocated length")
 	c.lent[i] = 0
 	c.free += n
 	return n

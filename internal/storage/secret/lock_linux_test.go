@@ -57,7 +57,7 @@ func TestMemory_IsLockedAndLeftOutOfDumps(t *testing.T) {
 			t.Errorf("%s: would be in a core dump:%s", name, flags)
 		}
 		if got, want := strings.Contains(flags, " lo "), s.Locked() && a.Stats().LockedBytes > 0; got != want {
-			t.Errorf("%s: locked is %v, we say %v:%s", name, got, want, flags)
+			t.Errorf("%s: the kernel reports locked=%v, the package reports %v:%s", name, got, want, flags)
 		}
 	}
 }
@@ -145,7 +145,7 @@ func TestChild_RefusesWhenItMustLock(t *testing.T) {
 		}
 		for _, hint := range []string{"ulimit -l", "LimitMEMLOCK", "Security.DoNotConsiderMemoryLockFailureAsCatastrophicError"} {
 			if !strings.Contains(err.Error(), hint) {
-				t.Errorf("%v: does not speak of %s", err, hint)
+				t.Errorf("%v: does not mention %s", err, hint)
 			}
 		}
 	}

@@ -51,7 +51,7 @@ func Seal(key *[KeyBytes]byte, random io.Reader, o Options) (*Sealed, error) {
 func (s *Sealed) Open() *[KeyBytes]byte {
 	s.stateMu.Lock()
 	defer s.stateMu.Unlock()
-	invariant.Assert(!s.destroyed, "a destroyed key is opened")
+	invariant.Assert(!s.destroyed, "Open of a destroyed key")
 	if s.opened == 0 {
 		combine(s.inClear(), s.combined(), s.pad)
 	}
@@ -63,7 +63,7 @@ func (s *Sealed) Open() *[KeyBytes]byte {
 func (s *Sealed) Close() {
 	s.stateMu.Lock()
 	defer s.stateMu.Unlock()
-	invariant.Assert(s.opened > 0, "a key is closed more often than opened")
+	invariant.Assert(s.opened > 0, "Close of a key that is not open")
 	s.opened--
 	if s.opened == 0 {
 		clear(s.inClear()[:])

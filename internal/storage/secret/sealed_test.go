@@ -48,7 +48,7 @@ func TestSealed_IsInClearOnlyWhileOpen(t *testing.T) {
 	memory, pad := s.Memory()
 	inClear := func() bool { return bytes.Contains(memory, newKey()[:]) || bytes.Contains(pad[:], newKey()[:]) }
 	if inClear() {
-		t.Error("in clear before Open")
+		t.Error("plaintext key present before Open")
 	}
 	key := s.Open()
 	if *key != *newKey() {
@@ -57,11 +57,11 @@ func TestSealed_IsInClearOnlyWhileOpen(t *testing.T) {
 	again := s.Open() // a second user, which keeps the key open longer
 	s.Close()
 	if *again != *newKey() || !inClear() {
-		t.Error("gone while somebody has it open")
+		t.Error("key wiped while still open")
 	}
 	s.Close()
 	if inClear() {
-		t.Error("in clear after the last Close")
+		t.Error("plaintext key present after the last Close")
 	}
 	if key := s.Open(); *key != *newKey() {
 		t.Errorf("opened again: got %x", *key)
@@ -81,7 +81,7 @@ func TestSeal_WipesTheKeyThatItTakesOver(t *testing.T) {
 	}
 	key = newKey()
 	if _, err := secret.Seal(key, bytes.NewReader([]byte{1}), secret.Options{}); !errors.Is(err, io.ErrUnexpectedEOF) {
-		t.Errorf("without chance: got %v", err)
+		t.Errorf("with too few random bytes: got %v", err)
 	}
 	if *key != [secret.KeyBytes]byte{} {
 		t.Errorf("left %x after an error", *key)
@@ -120,6 +120,6 @@ func TestSealed_ServesManyAtOnce(t *testing.T) {
 	}
 	users.Wait()
 	if memory, _ := s.Memory(); bytes.Contains(memory, newKey()[:]) {
-		t.Error("in clear after the last Close")
+		t.Error("plaintext key present after the last Close")
 	}
 }

@@ -31,10 +31,10 @@ func TestGetGroup_IsGetOfEach(t *testing.T) {
 	reader := &touching{memPages: f.pages}
 	view := section.NewView(reader, f.State())
 	if got := view.GroupSize(); got != section.GroupMax {
-		t.Errorf("groups of %d, want %d where pages lie in memory", got, section.GroupMax)
+		t.Errorf("batch size %d, want %d for pages in memory", got, section.GroupMax)
 	}
 	if got := f.GroupSize(); got != 1 {
-		t.Errorf("groups of %d, want 1 where nothing is known", got)
+		t.Errorf("batch size %d, want 1 for a reader without prefetching", got)
 	}
 	var g section.Group
 	for n := range section.GroupMax + 1 {
@@ -50,7 +50,7 @@ func TestGetGroup_IsGetOfEach(t *testing.T) {
 		}
 	}
 	if want := section.GroupMax * (section.GroupMax + 1) / 2; reader.spots != want {
-		t.Errorf("touched %d spots, want %d", reader.spots, want)
+		t.Errorf("prefetched %d locations, want %d", reader.spots, want)
 	}
 }
 
@@ -71,7 +71,7 @@ func TestGetGroup_EndsAtTheFirstError(t *testing.T) {
 	}
 	var none *section.NoRowError
 	if err := try(1, first, missing, second); !errors.As(err, &none) || none.ID != missing {
-		t.Errorf("got %v, want that there is no row %v", err, missing)
+		t.Errorf("got %v, want *NoRowError for %v", err, missing)
 	}
 	if err := try(1, second, missing, far); !errors.As(err, &none) {
 		t.Errorf("got %v, want the error of the earlier row", err)
@@ -80,6 +80,6 @@ func TestGetGroup_EndsAtTheFirstError(t *testing.T) {
 	_ = try(0, far, first)
 	var corrupt *section.CorruptError
 	if err := try(0, section.RowID(uint64(f.State().First)<<10)); !errors.As(err, &corrupt) {
-		t.Errorf("got %v, want that a header is no data page", err)
+		t.Errorf("got %v, want *CorruptError for a header page", err)
 	}
 }

@@ -42,7 +42,7 @@ func TestSections_MatchMap(t *testing.T) {
 			id, err := s.Insert(data)
 			must(t, err)
 			if _, taken := model[id]; taken {
-				t.Fatalf("id %v was given twice", id)
+				t.Fatalf("ID %v was assigned twice", id)
 			}
 			model[id] = data
 		}
@@ -155,7 +155,7 @@ func TestSections_AnyVerbMayFail(t *testing.T) {
 		broken := newMemPages()
 		broken.failAt = i
 		if err := story(broken); !errors.Is(err, errBroken) {
-			t.Fatalf("verb %d of %d failed: got error %v", i, clean.verbs, err)
+			t.Fatalf("page operation %d of %d failed: got error %v", i, clean.verbs, err)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-var errBroken = errors.New("broken verb")
+var errBroken = errors.New("injected page error")
 
 // memPages is an in-memory section.Pages for a series of write transactions. It is as strict as
 // possible: committed pages must not be modified, and pages that were not created must not be read.
@@ -52,7 +52,7 @@ func (m *memPages) Page(no page.No) ([]byte, error) {
 			return p, nil
 		}
 	}
-	return nil, fmt.Errorf("page %d was not made", no)
+	return nil, fmt.Errorf("page %d was not created", no)
 }
 
 func (m *memPages) Copy(no page.No) ([]byte, error) {
@@ -81,7 +81,7 @@ func (m *memPages) Create(no page.No) ([]byte, error) {
 		return nil, err
 	}
 	if m.changed[no] != nil || m.committed[no] != nil || !m.takes(no) {
-		return nil, fmt.Errorf("page %d is made already, or nobody's", no)
+		return nil, fmt.Errorf("page %d already exists or is not allocated", no)
 	}
 	m.created++
 	m.changed[no] = make([]byte, page.SizeBytes)
@@ -119,7 +119,7 @@ func (m *memPages) FreeRun(first page.No, pages int) error {
 		return err
 	}
 	if m.taken[first] != pages {
-		return fmt.Errorf("freeing %d pages from %d on, where %d were taken", pages, first, m.taken[first])
+		return fmt.Errorf("freeing %d pages at %d, where %d are allocated", pages, first, m.taken[first])
 	}
 	delete(m.taken, first)
 	for no := first; no < first+page.No(pages); no++ {
@@ -167,7 +167,7 @@ func wantSound(t failer, m *memPages, v section.View) {
 		t.Fatalf("Check: %v", err)
 	}
 	if !maps.Equal(reached, m.taken) {
-		t.Fatalf("reached runs %v, taken are %v", reached, m.taken)
+		t.Fatalf("reached runs %v, allocated are %v", reached, m.taken)
 	}
 }
 
@@ -185,7 +185,7 @@ func wantRow(t failer, v section.View, id section.RowID, want []byte) {
 	got, err := v.Get(id)
 	must(t, err)
 	if !bytes.Equal(got, want) {
-		t.Fatalf("row %v: got %d bytes, want %d, or other ones", id, len(got), len(want))
+		t.Fatalf("row %v: got %d bytes, want %d, or the contents differ", id, len(got), len(want))
 	}
 }
 
@@ -195,7 +195,7 @@ func wantRows(t failer, v section.View, want map[section.RowID][]byte) {
 	for r, err := range v.Rows() {
 		must(t, err)
 		if data, ok := want[r.ID]; !ok || !bytes.Equal(data, r.Data) {
-			t.Fatalf("row %v: got %d bytes, want %d, or other ones", r.ID, len(r.Data), len(data))
+			t.Fatalf("row %v: got %d bytes, want %d, or the contents differ", r.ID, len(r.Data), len(data))
 		}
 		seen++
 	}

@@ -72,10 +72,10 @@ func TestInsert_MakesPagesOnlyWhenNeeded(t *testing.T) {
 	f := newFixture(t)
 	f.insert(10)
 	if f.pages.created != 2 { // the header and one data page, out of eight allocated pages
-		t.Errorf("%d pages made, want 2", f.pages.created)
+		t.Errorf("%d pages created, want 2", f.pages.created)
 	}
 	if got := f.State().Pages; got != section.SectionPagesMin {
-		t.Errorf("%d pages taken, want %d", got, section.SectionPagesMin)
+		t.Errorf("%d pages allocated, want %d", got, section.SectionPagesMin)
 	}
 }
 

@@ -158,7 +158,7 @@ func TestPart_RefusesDamage(t *testing.T) {
 		_, err = rows.Insert(row.Append(nil, 77, newPerson().fields()...))
 		return err
 	})
-	f("bytes that are no row", func(tx *storage.WriteTx) error {
+	f("a malformed row", func(tx *storage.WriteTx) error {
 		rows, err := tx.WriteSections("people")
 		if err != nil {
 			return err
@@ -172,7 +172,7 @@ func TestPart_RefusesDamage(t *testing.T) {
 		}
 		return nil
 	})
-	f("a row with another checksum", func(tx *storage.WriteTx) error {
+	f("a row with a bad checksum", func(tx *storage.WriteTx) error {
 		rows, err := tx.WriteSections("people")
 		if err != nil {
 			return err

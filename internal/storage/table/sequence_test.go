@@ -44,7 +44,7 @@ func TestSequence_IsAWalkInPieces(t *testing.T) {
 					got = append(got, personOf(row))
 					return true
 				}) {
-					t.Fatal("the sequence was over early")
+					t.Fatal("the sequence ended early")
 				}
 			}
 			if diff := cmp.Diff(got, want, cmp.AllowUnexported(person{})); diff != "" {

@@ -382,14 +382,14 @@ func TestCheck_FindsPlantedDamage(t *testing.T) {
 	gone := func(_, _ []byte) ([]byte, []byte) { return nil, nil }
 	moved := func(k, v []byte) ([]byte, []byte) { return append([]byte("x"), k...), v }
 	f("a missing entry of a unique index", func(tx *storage.WriteTx) error { return tree(tx, "people.name", gone) })
-	f("a missing entry of a repeating index", func(tx *storage.WriteTx) error { return tree(tx, "people.town", gone) })
+	f("a missing entry of a non-unique index", func(tx *storage.WriteTx) error { return tree(tx, "people.town", gone) })
 	f("a missing primary entry", func(tx *storage.WriteTx) error { return tree(tx, "people.key", gone) })
 	f("an entry under another key", func(tx *storage.WriteTx) error { return tree(tx, "people.name", moved) })
 	f("a primary entry under another key", func(tx *storage.WriteTx) error { return tree(tx, "people.key", moved) })
-	f("an entry that leads to no row id", func(tx *storage.WriteTx) error {
+	f("an entry with a malformed row ID", func(tx *storage.WriteTx) error {
 		return tree(tx, "people.key", func(k, _ []byte) ([]byte, []byte) { return k, []byte("short") })
 	})
-	f("an entry of a number too many", func(tx *storage.WriteTx) error {
+	f("an extra entry in a Uint64 index", func(tx *storage.WriteTx) error {
 		numbers, err := tx.WriteFixedTree("people.number", 8)
 		if err != nil {
 			return err
@@ -400,7 +400,7 @@ func TestCheck_FindsPlantedDamage(t *testing.T) {
 		}
 		return numbers.Put(9, bytes.Clone(value))
 	})
-	f("rows that nothing leads to", func(tx *storage.WriteTx) error {
+	f("a row without index entries", func(tx *storage.WriteTx) error {
 		rows, err := tx.WriteSections("people")
 		if err != nil {
 			return err
@@ -408,7 +408,7 @@ func TestCheck_FindsPlantedDamage(t *testing.T) {
 		_, err = rows.Insert(row.Append(nil, 77, person{key: "stray", town: "aa"}.fields()...))
 		return err
 	})
-	f("a row that is not what its checksum says", func(tx *storage.WriteTx) error {
+	f("a row with a bad checksum", func(tx *storage.WriteTx) error {
 		rows, err := tx.WriteSections("people")
 		if err != nil {
 			return err

@@ -78,7 +78,7 @@ func TestWalk_YieldsWhatStaysExactlyOnce(t *testing.T) {
 			t.Fatalf("not seen: %v", stays)
 		}
 		if env.Stats().Tx > first+20 && tx.ID() == first && env.Stats().UsedPages > 0 {
-			t.Log("the walk never moved on") // PulseBytes was large
+			t.Log("the walk never renewed its transaction") // PulseBytes was large
 		}
 	})
 }

@@ -51,7 +51,7 @@ func TestBackup_ChainRestoresAtEachLink(t *testing.T) {
 
 		calls := len(w.targets[0].Calls())
 		if w.backUp(false, MethodUnchanged); len(puts(w.targets[0], calls)) > 0 {
-			w.t.Errorf("an increment of nothing wrote %q", puts(w.targets[0], calls))
+			w.t.Errorf("an incremental backup without changes wrote %q", puts(w.targets[0], calls))
 		}
 		backuptest.ChangeCluster(w.t, w.cluster, dbName, w.rng, 5)
 		if w.backUp(false, MethodIncremental); len(puts(w.targets[0], calls)) != 2 {
@@ -287,7 +287,7 @@ func TestBackup_StartsAnewWhenItCannotBuildOnTheChain(t *testing.T) {
 	for name, upset := range map[string]func(w *world){
 		"a part is missing":   func(w *world) { w.targets[0].SetFile(newest(w.targets[0], ".part"), nil) },
 		"the key was changed": func(w *world) { w.config.Key = testKey() },
-		"the notes are damaged": func(w *world) {
+		"the state file is damaged": func(w *world) {
 			w.disk.Corrupt(w.runner.memoryName(), func(b []byte) []byte { return bytes.Replace(b, []byte(`"Node":"A"`), []byte(`"Node":"B"`), 1) })
 		},
 		"the lock is running out": func(w *world) { w.wait(3*time.Hour + time.Second) },
@@ -435,7 +435,7 @@ func TestBackup_Logical(t *testing.T) {
 		must(w.t, err)
 		names, _ := w.disk.List(dbName + "/" + memoryDir)
 		if len(names) > 0 || slices.ContainsFunc(consumers, func(c database.ConsumerState) bool { return strings.Contains(c.Name, "7/") }) {
-			w.t.Errorf("a task that was forgotten left %q and %+v", names, consumers)
+			w.t.Errorf("Cleanup left %q and %+v", names, consumers)
 		}
 	})
 }

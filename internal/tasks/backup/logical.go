@@ -27,7 +27,7 @@ func (u *run) writeLogical(ctx context.Context, legs []*leg, timeline *archive.T
 	err := x.write(ctx)
 	x.close()
 	if is[*logical.FullNeededError](err) && legs[0].parent != nil {
-		u.o.Logger.Info("an incremental backup becomes a full one", "reason", err)
+		u.o.Logger.Info("taking a full backup instead of an incremental one", "reason", err)
 		for _, l := range legs {
 			l.parent, l.result.Method, u.progress.Full = nil, MethodFull, true
 		}
@@ -74,7 +74,7 @@ func (x *export) write(ctx context.Context) error {
 			continue
 		}
 		if err := logical.Advance(ctx, x.o.DB, l.hold, result.Point); err != nil {
-			x.o.Logger.Warn("cannot note the end of a logical backup; the next one is a full one", "err", err)
+			x.o.Logger.Warn("cannot record the end of a logical backup; the next one will be a full backup", "err", err)
 		}
 	}
 	return nil

@@ -236,7 +236,7 @@ func (r *Runner) Watch(ctx context.Context) {
 			budgetBytes, drill := r.due(d)
 			if budgetBytes > 0 {
 				if _, err := r.verify(ctx, d, budgetBytes); err != nil && ctx.Err() == nil {
-					r.o.Logger.Warn("the verification of backup files has failed", "target", d.Location(), "err", err)
+					r.o.Logger.Warn("verification of backup files failed", "target", d.Location(), "err", err)
 				}
 			}
 			if !drill {
@@ -250,7 +250,7 @@ func (r *Runner) Watch(ctx context.Context) {
 				err = r.drill(ctx, d, plan.Want{})
 			}
 			if done(); err != nil && ctx.Err() == nil {
-				r.o.Logger.Warn("a restore drill has failed", "target", d.Location(), "err", err)
+				r.o.Logger.Warn("restore drill failed", "target", d.Location(), "err", err)
 			}
 		}
 	}

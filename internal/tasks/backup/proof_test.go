@@ -120,7 +120,7 @@ func TestVerify_NextBackupIsWholeAgain(t *testing.T) {
 			w.backUp(false, MethodFull, MethodIncremental)
 			must(w.t, w.runner.Drill(w.t.Context()))
 			if !slices.ContainsFunc(w.catalog(m).Backups, func(b *archive.Backup) bool { return b.Folder == sound }) {
-				w.t.Error("retention has kept the damaged chain in the place of a sound one")
+				w.t.Error("retention kept the damaged chain instead of an intact one")
 			}
 		})
 	}
@@ -214,7 +214,7 @@ func TestVerify_MissesNoFileAndBlamesNoRetention(t *testing.T) {
 			b := m.File(name)
 			m.SetFile(name, nil)
 			if _, err := w.runner.Verify(w.t.Context(), 0); err == nil {
-				w.t.Errorf("%s is not missed", name)
+				w.t.Errorf("the loss of %s was not reported", name)
 			}
 			m.SetFile(name, b)
 		}
@@ -241,7 +241,7 @@ func TestVerify_MissesBackupsAfterARestart(t *testing.T) {
 					}
 				}
 				if v, err := w.runner.Verify(w.t.Context(), 0); err == nil || len(w.status(0).Damaged) == 0 {
-					w.t.Errorf("%s is not missed: %+v", folder, v)
+					w.t.Errorf("the loss of %s was not reported: %+v", folder, v)
 				}
 			}
 			w.backUp(false, MethodFull)

@@ -20,7 +20,7 @@ func (u *run) retain(ctx context.Context, l *leg) error {
 	}
 	if err := u.removeExpired(ctx, l); err != nil {
 		l.result.RetentionError = err.Error()
-		u.o.Logger.Warn("retention is not applied in a backup target", "target", l.Location(), "err", err)
+		u.o.Logger.Warn("cannot apply retention in a backup target", "target", l.Location(), "err", err)
 	}
 	if l.result.Method == MethodFull {
 		if err := l.target.Sweep(ctx, u.o.Now().Add(-sweepAfter)); err != nil {

@@ -100,7 +100,7 @@ func (r *Runner) Forget() {
 	ctx, cancel := context.WithTimeout(context.Background(), stallMax)
 	defer cancel()
 	if err := Sweep(ctx, r.o.DB, r.o.FS, r.o.Dir, func(task uint64) bool { return task != r.c.TaskID }); err != nil {
-		r.o.Logger.Warn("cannot release what a backup task has held", "err", err)
+		r.o.Logger.Warn("cannot release the holds and state of a backup task", "err", err)
 	}
 }
 

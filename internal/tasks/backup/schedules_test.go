@@ -159,7 +159,7 @@ func (x *trouble) wantPromises(s Status) {
 				x.t.Fatalf("%s: restore %+v: transaction %d, %v\nstatus %+v\nlog %+v", t.Location, want, r.point.Tx, err, t, t.Log)
 			}
 			if x.wantSound(r) {
-				x.seen["a promise compared"]++
+				x.seen["a reported point compared"]++
 			}
 		}
 		x.wantOffer(m)
@@ -237,7 +237,7 @@ func TestRunner_KeepsItsPromisesUnderFaults(t *testing.T) {
 	if schedules < 300 || t.Failed() {
 		return
 	}
-	for _, rare := range []string{"a power cut in a call", "a resumed backup", "a removal", "a gap", "a promise compared", "Incremental", "Log", "Unchanged"} {
+	for _, rare := range []string{"a power cut in a call", "a resumed backup", "a removal", "a gap", "a reported point compared", "Incremental", "Log", "Unchanged"} {
 		if seen[rare] == 0 {
 			t.Errorf("no schedule had %s", rare)
 		}

@@ -83,7 +83,7 @@ func (r *Runner) catchUp(ctx context.Context) {
 			return
 		}
 		if err != nil {
-			r.o.Logger.Warn("the backup that the continuous log needs has failed", "err", err)
+			r.o.Logger.Warn("backup for the continuous log failed", "err", err)
 		}
 		if r.o.OnBackup != nil && len(result.Targets) > 0 {
 			r.o.OnBackup(result, err)

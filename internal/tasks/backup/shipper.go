@@ -160,7 +160,7 @@ func (s *shipper) step(ctx context.Context) error {
 		r.o.Logger.Warn("cannot ship the log to a backup target", "target", s.d.Location(), "err", err)
 		r.save()
 	} else if err == nil && before != nil {
-		r.o.Logger.Info("the log is shipped to a backup target again", "target", s.d.Location())
+		r.o.Logger.Info("log shipping to a backup target resumed", "target", s.d.Location())
 	}
 	return err
 }

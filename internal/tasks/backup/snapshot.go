@@ -139,7 +139,7 @@ func (s *snapshot) copyIndexes(ctx context.Context) error {
 		case ctx.Err() != nil || errors.Is(err, errNoneLeft):
 			return err
 		case !is[*storage.ClosedError](err): // a closed index was deleted or reset
-			s.o.Logger.Warn("a snapshot leaves out an index, which a restore will rebuild", "index", x.Name, "err", err)
+			s.o.Logger.Warn("snapshot skips an index, which a restore will rebuild", "index", x.Name, "err", err)
 		}
 	}
 	return nil

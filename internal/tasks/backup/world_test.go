@@ -241,7 +241,7 @@ func (w *world) wantPoint(m *targettest.Memory, want plan.Want, p storage.LogPoi
 		w.t.Fatalf("restore %+v from %s: %v", want, m.Location(), err)
 	}
 	if compared := w.wantSound(r); !compared || !samePoint(r.point, p) {
-		w.t.Fatalf("restore %+v from %s gave transaction %d, want %d (noted: %v)", want, m.Location(), r.point.Tx, p.Tx, compared)
+		w.t.Fatalf("restore %+v from %s gave transaction %d, want %d (recorded: %v)", want, m.Location(), r.point.Tx, p.Tx, compared)
 	}
 }
 

@@ -18,7 +18,7 @@ func TestRun_RefusesADefinitionThatAPutWould(t *testing.T) {
 		n.start()
 		pass(time.Second)
 		if _, ok := errors.AsType[*definition.Error](n.end()); !ok {
-			t.Error("it has run")
+			t.Error("Run accepted an invalid definition")
 		}
 	})
 }

@@ -71,7 +71,7 @@ func inBubble(t *testing.T, s etl.Settings, test func(n *node)) {
 			_ = n.end()
 			pass(loadtest.LateBy)
 			if r := n.store.Record(); len(r.Complaints) > 0 || r.Open != 0 || n.o.Budget.UsedBytes() != 0 {
-				t.Errorf("%d destinations are open, %d bytes are taken; complaints: %q", r.Open, n.o.Budget.UsedBytes(), r.Complaints)
+				t.Errorf("%d destinations are open, %d bytes are reserved; violations: %q", r.Open, n.o.Budget.UsedBytes(), r.Complaints)
 			}
 		}()
 		test(n)

@@ -105,7 +105,7 @@ func (w *worker) failed(err error) time.Duration {
 		s.NextTry, s.Outage = now.Add(wait), s.Outage || isOutage
 	})
 	if isNew {
-		w.o.Logger.Warn("an ETL task cannot load, and keeps trying", "db", w.o.DB.Name(), "task", w.task.Definition.Name, "transform", w.pipe.name, "err", text)
+		w.o.Logger.Warn("ETL task failed to load and will retry", "db", w.o.DB.Name(), "task", w.task.Definition.Name, "transform", w.pipe.name, "err", text)
 	}
 	if isOutage {
 		w.o.Note(Event{Text: fmt.Sprintf("ETL task %s cannot load to %s, and keeps trying", w.task.Definition.Name, w.task.Connection.Name)})
@@ -119,7 +119,7 @@ func (w *worker) gotOn() {
 	var was Standing
 	w.change(w.pipe.name, func(s *Standing) { was, s.NextTry, s.Outage = *s, time.Time{}, false })
 	if w.failures, w.rereads = 0, 0; !was.NextTry.IsZero() {
-		w.o.Logger.Info("an ETL task loads again", "db", w.o.DB.Name(), "task", w.task.Definition.Name, "transform", w.pipe.name)
+		w.o.Logger.Info("ETL task resumed loading", "db", w.o.DB.Name(), "task", w.task.Definition.Name, "transform", w.pipe.name)
 	}
 	if was.Outage {
 		w.o.Note(Event{Text: fmt.Sprintf("ETL task %s loads to %s again", w.task.Definition.Name, w.task.Connection.Name), Recovered: true})

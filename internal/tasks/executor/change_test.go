@@ -54,11 +54,11 @@ func TestDelete_WaitsForTheIndex(t *testing.T) {
 	c.Within = time.Millisecond
 	_, err = c.Run(t.Context(), ignore)
 	if stale, ok := errors.AsType[*executor.StaleError](err); !ok || stale.Index != "Auto/Shops/ByCity" {
-		t.Fatalf("with an index that stands still: %v", err)
+		t.Fatalf("with a paused index: %v", err)
 	}
 	c.AllowStale = true
 	if total, err := c.Run(t.Context(), ignore); total != 2 || err != nil {
-		t.Errorf("from what the index has: %d, %v", total, err)
+		t.Errorf("with stale results allowed: %d, %v", total, err)
 	}
 	n.db.Indexes().Resume()
 	c.AllowStale, c.Within = false, time.Minute
@@ -78,11 +78,11 @@ func TestChange_SharesMemoryWithOthers(t *testing.T) {
 	held.Add(executor.FoundBytesMax - 20) // enough memory for only one or two shops
 	_, err = c.Run(t.Context(), ignore)
 	if _, full := errors.AsType[*executor.OthersFoundError](err); !full {
-		t.Fatalf("without room: %v", err)
+		t.Fatalf("at the memory limit: %v", err)
 	}
 	held.Add(20 - executor.FoundBytesMax)
 	if total, err := c.Run(t.Context(), ignore); total != 3 || err != nil {
-		t.Errorf("with room: %d, %v", total, err)
+		t.Errorf("below the memory limit: %d, %v", total, err)
 	}
 	if left := held.Load(); left != 0 {
 		t.Errorf("%d bytes are held by changes that have ended", left)

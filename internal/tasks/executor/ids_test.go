@@ -60,6 +60,6 @@ func TestInCluster_ReadsAndProposes(t *testing.T) {
 	_, err = n.ProposeValues(t.Context(), "", state.DeleteDatabases{Names: []string{"db1"}})
 	n.must(err)
 	if _, err := c.Record(); !errors.As(err, new(*state.DatabaseMissingError)) {
-		t.Errorf("of a database that is being deleted: %v", err)
+		t.Errorf("Record of a database that is being deleted: %v", err)
 	}
 }

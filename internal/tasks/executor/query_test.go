@@ -29,7 +29,7 @@ func TestQuery_HasTheIndexMadeThatItNeeds(t *testing.T) {
 	n.put("shops/4", `{"City":"Ulm","Size":1,"@metadata":{"@collection":"Shops"}}`)
 	in.Fresh = executor.Freshness{Wanted: true, Most: time.Minute}
 	if ids := n.ask(in); !slices.Equal(ids, []string{"shops/4", "shops/1", "shops/3"}) {
-		t.Errorf("after a put that was to be awaited: %v", ids)
+		t.Errorf("non-stale query after a put: %v", ids)
 	}
 	if ids := n.ask(executor.Ask("from Shops order by id() desc limit 1", nil)); !slices.Equal(ids, []string{"shops/4"}) {
 		t.Errorf("without an index: %v", ids)
@@ -57,10 +57,10 @@ func TestQuery_NeedsNoMajority(t *testing.T) {
 			t.Errorf("found %v", ids)
 		}
 		if all := n.db.Indexes().All(); len(all) != 1 || all[0].Name() != "Auto/Shops/ByCityAndSize" {
-			t.Errorf("the indexes are %v, want the one that the cluster has decided on", all)
+			t.Errorf("the indexes are %v, want the one in the database record", all)
 		}
 		if ids := n.ask(in); len(ids) != 3 {
-			t.Errorf("found %v when the cluster decides again", ids)
+			t.Errorf("found %v after the partition healed", ids)
 		}
 	})
 }
@@ -86,10 +86,10 @@ func TestQuery_CanBeKilled(t *testing.T) {
 	}
 	func() {
 		defer func() { _ = recover() }()
-		_ = q.View(t.Context(), func(executor.View) error { panic("a defect of the caller") })
+		_ = q.View(t.Context(), func(executor.View) error { panic("bug in the caller") })
 	}()
 	if left := n.Running().List(""); len(left) != 0 {
-		t.Errorf("left behind: %+v", left)
+		t.Errorf("still listed as running: %+v", left)
 	}
 }
 

@@ -125,7 +125,7 @@ func TestApply_MatchesModel(t *testing.T) {
 				for id, d := range model {
 					due := !d.refresh.IsZero() && !d.refresh.After(n.Now())
 					if due != (before[id] != after[id]) {
-						t.Fatalf("%s was to be touched at %s, it is %s, its etag went from %d to %d", id, d.refresh, n.Now(), before[id], after[id])
+						t.Fatalf("%s was due for refresh at %s, it is %s, its etag went from %d to %d", id, d.refresh, n.Now(), before[id], after[id])
 					}
 					if due {
 						model[id] = dates{expires: d.expires}

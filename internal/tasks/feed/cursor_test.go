@@ -303,22 +303,22 @@ func TestCursor_AwaitCopy(t *testing.T) {
 		early := feed.ChangeVector(c.position())
 		copied, better := returns(t, c.AwaitCopy), returns(t, c.Await)
 		if early != "" || copied() || better() {
-			t.Error("nobody waits for the other replica")
+			t.Error("the cursor did not wait for the other replica")
 		}
 		if others.set(1, true); !copied() || !better() || feed.ChangeVector(c.position()) == "" {
-			t.Error("the other replica has it, and that changes nothing")
+			t.Error("the cursor did not advance after the row was replicated")
 		}
 		a.put("Items", "b")
 		c.want("b")
 		copied = returns(t, c.AwaitCopy)
 		if others.set(1, false); !copied() {
-			t.Error("it waits though no other replica is live")
+			t.Error("the cursor waits although no other replica is live")
 		}
 		others.set(1, true)
 		must(t, c.AwaitCopy(t.Context()))
 		a.put("Items", "c")
 		if c.want("c"); !returns(t, c.AwaitCopy)() {
-			t.Error("it waits a second time for a replica that does not answer")
+			t.Error("the cursor waits a second time for an unresponsive replica")
 		}
 	})
 }

@@ -86,7 +86,7 @@ func (f *Follower) run(ctx context.Context) {
 		}
 		if err != nil && err.Error() != said && ctx.Err() == nil {
 			said = err.Error()
-			f.o.Logger.Warn("this replica cannot follow the position of a task", "db", f.o.DB.Name(), "err", err)
+			f.o.Logger.Warn("failed to track task position on this replica", "db", f.o.DB.Name(), "err", err)
 		}
 		switch {
 		case more:

@@ -71,7 +71,7 @@ func TestFollower_HoldsTombstones(t *testing.T) {
 		remove("4", "5", "6")
 		want("tasks/d 0 true", 0) // over the limit
 		if held, err := feed.HeldFor(b.DB, feed.Task{Name: "tasks/d", Source: withDeletes, Position: c.position()}); !held.MayMissDeletes {
-			t.Errorf("got %+v, %v after the tombstones have gone", held, err)
+			t.Errorf("got %+v, %v after the tombstones were purged", held, err)
 		}
 		follow(feed.Task{Name: "tasks/d", Source: withDeletes})
 		remove("7")

@@ -183,7 +183,7 @@ func (m *model) applyOn(r *replica) bool {
 	last, err := r.LastDecision("decisions0000000000000")
 	if must(m.t, err); int(last) < len(m.decisions) {
 		r.do(m.decisions[last])
-		m.note("%s applies decision %d", r.tag, last+1)
+		m.note("%s applies cluster transaction %d", r.tag, last+1)
 	}
 	return int(last) < len(m.decisions)
 }
@@ -234,7 +234,7 @@ func (m *model) send() {
 func (m *model) even() {
 	m.sync()
 	m.fragile = false
-	m.note("all are even")
+	m.note("all replicas converged")
 }
 
 func (m *model) read() { m.readSome([]int{1, 2, 5, 100}[m.rand.IntN(4)]) }
@@ -247,7 +247,7 @@ func (m *model) readSome(most int) {
 		// collection.
 		isRewritten := row.Flags&(docstore.HasCounters|docstore.HasRevisions) != 0
 		if by := m.confirmed[stateOf(row)]; by != nil && !(by == m.cursor.Cursor && isRewritten) && !m.hasLeft(row) {
-			m.t.Fatalf("%v was confirmed, and comes again", stateOf(row))
+			m.t.Fatalf("%v was confirmed, but delivered again", stateOf(row))
 		}
 		m.open, m.readAt[row.Etag] = append(m.open, row), len(m.story)
 	}
@@ -348,7 +348,7 @@ func (m *model) finish() {
 	m.save()
 	for _, row := range m.cursor.r.cursor(m.source, "").read(all) {
 		if last := m.latest[row.ID].vector; last != "" && !m.source.Revisions && !m.hasLeft(row) && changevector.Compare(parse(last), parse(row.ChangeVector)) == changevector.Before {
-			m.t.Errorf("the consumer is left with %s in the place of %v", last, stateOf(row))
+			m.t.Errorf("the consumer is left with %s instead of %v", last, stateOf(row))
 		}
 		if !m.handled[stateOf(row)] && !(m.hasLeft(row) && m.knowsItIsGone(row.ID)) && !m.isKeptLate(row) {
 			m.t.Errorf("%v was missed", stateOf(row))

@@ -21,7 +21,7 @@ import (
 var conflictResolution = Job{
 	Name: "ConflictResolution", Place: OneNode,
 	Refused: "failed to apply the configuration of conflict resolution",
-	Failed:  "conflicts not resolved",
+	Failed:  "failed to resolve conflicts",
 	Tasks: FromRecord("ConflictSolverConfig", func(o Options, text []byte) (Plan, error) {
 		c, err := resolution.Parse(text)
 		if err != nil || c == nil {

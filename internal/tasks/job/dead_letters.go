@@ -12,7 +12,7 @@ import (
 // replicate more of them at any time.
 var deadLetterCleanup = Job{
 	Name: "DeadLetterCleanup", Place: EachNode,
-	Failed: "dead letters not removed",
+	Failed: "failed to remove dead letters",
 	Tasks: FromRecord("", func(o Options, _ []byte) (Plan, error) {
 		return Plan{Every: time.Minute, Pass: func(ctx context.Context) (int64, error) {
 			removed, err := deadletter.Sweep(ctx, o.DB, o.isDeleted)

@@ -12,7 +12,7 @@ import (
 var expiration = Job{
 	Name: "Expiration", Place: OneNode, Tasks: FromRecord("Expiration", onSchedule(docstore.Expiration)),
 	Refused: "failed to apply the expiration configuration",
-	Failed:  "documents whose time has come not deleted or refreshed",
+	Failed:  "failed to delete expired documents",
 }
 
 // planSchedule returns the Job.Plan function for expiration or for refresh.

@@ -147,7 +147,7 @@ func (t *Task) await(ctx context.Context) bool {
 		}
 		if _, overtaken := errors.AsType[*FencedError](err); err != nil && !overtaken && ctx.Err() == nil {
 			v.changed = nil // back off fully: the failed command may itself have changed the state
-			t.o.Logger.Debug("a task is not claimed or released yet", "db", t.o.DB.Name(), "task", t.name.Name, "err", err)
+			t.o.Logger.Debug("failed to claim or release task", "db", t.o.DB.Name(), "task", t.name.Name, "err", err)
 			v.wait(ctx, time.After(t.o.ElectionTimeout))
 		}
 	}
@@ -209,7 +209,7 @@ func (t *Task) adopt(saved state.Task, claimed uint64) {
 	}
 	t.mu.Unlock()
 	if isNew && err != nil {
-		t.o.Logger.Warn("a task starts from the beginning, as its progress is unreadable", "db", t.o.DB.Name(), "task", t.name.Name, "err", err)
+		t.o.Logger.Warn("task progress is unreadable, starting from the beginning", "db", t.o.DB.Name(), "task", t.name.Name, "err", err)
 	}
 }
 
@@ -235,7 +235,7 @@ func (t *Task) keepSaved(ctx context.Context) {
 		case t.isLeftUnsaved(ctx, wait):
 			tried = time.Now()
 			if err := t.Save(ctx); err != nil && ctx.Err() == nil {
-				t.o.Logger.Debug("the progress of a task is not saved yet", "db", t.o.DB.Name(), "task", t.name.Name, "err", err)
+				t.o.Logger.Debug("failed to save task progress", "db", t.o.DB.Name(), "task", t.name.Name, "err", err)
 			}
 		default:
 			tried = time.Now() // the passes save explicitly; check again after saveInterval
@@ -275,6 +275,6 @@ func (t *Task) saveLast(ctx context.Context) {
 		return
 	}
 	if err := t.save(ctx, term, false); err != nil {
-		t.o.Logger.Debug("the last progress of a task is not saved", "db", t.o.DB.Name(), "task", t.name.Name, "err", err)
+		t.o.Logger.Debug("failed to save task progress on close", "db", t.o.DB.Name(), "task", t.name.Name, "err", err)
 	}
 }

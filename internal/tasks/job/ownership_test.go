@@ -79,7 +79,7 @@ func wantStatus(t *testing.T, m *member, want string) {
 	t.Helper()
 	s := m.status()
 	if got := fmt.Sprintf("%s on %s (%s) at %s", s.State, s.Owner.Tag, s.Owner.Why, s.Progress.Position); got != want {
-		t.Errorf("node %s tells %q, want %q", m.tag, got, want)
+		t.Errorf("node %s reports %q, want %q", m.tag, got, want)
 	}
 }
 
@@ -148,7 +148,7 @@ func TestTask_FencesAFrozenOwner(t *testing.T) {
 		g.decide(state.SetAway{Tag: "A", Away: true})
 		g.pass(20 * time.Second)
 		if got := g.nodes["A"].status().Task.Holder; got != "A" {
-			t.Fatalf("A takes %q for the holder, so there were not two", got)
+			t.Fatalf("A sees %q as the holder, want A: the test needs two holders", got)
 		}
 		before := g.nodes["B"].status()
 		g.nodes["A"].connect(true, true)
@@ -306,7 +306,7 @@ func TestTerm_CanBeGivenUpBehindAnotherClaim(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), electionTimeout/2)
 		defer cancel()
 		if _, err := task.Term(ctx); !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("got %v, want the end of the context", err)
+			t.Errorf("got %v, want context.DeadlineExceeded", err)
 		}
 		g.nodes["A"].connect(true, true)
 		if one, other := <-terms, <-terms; one == 0 || one != other {
@@ -331,7 +331,7 @@ func TestExpiration_IsATask(t *testing.T) {
 		for tag, want := range map[string]job.Lag{"A": {Items: 1, Since: due}, "B": {}} {
 			s := g.nodes[tag].status()
 			if diff := cmp.Diff(&want, s.Lag); diff != "" || s.Progress.Processed != 1 {
-				t.Errorf("node %s tells %+v (-want +got):\n%s", tag, s, diff)
+				t.Errorf("node %s reports %+v (-want +got):\n%s", tag, s, diff)
 			}
 		}
 		before := g.state().Index

@@ -21,7 +21,7 @@ import (
 var refresh = Job{
 	Name: "Refresh", Place: OneNode, Tasks: refreshTasks,
 	Refused: "failed to apply the refresh configuration",
-	Failed:  "documents whose time has come not deleted or refreshed",
+	Failed:  "failed to refresh documents",
 }
 
 // refreshTasks ignores the configuration in the record while the database has a Delayed

@@ -116,7 +116,7 @@ func TestSubscriptions_FollowTheirDefinitions(t *testing.T) {
 		began := time.Now()
 		update("b", "q3", "")
 		if s.follow(); !time.Now().Equal(began) {
-			t.Error("Follow has waited")
+			t.Error("Reconcile blocked")
 		}
 		s.wantPasses("a q2 ends", "b q3 begins at 7")
 
@@ -149,14 +149,14 @@ func TestSubscriptions_SaveWithoutWakingOthers(t *testing.T) {
 		}
 		s.change(state.SubscriptionKind+"x", state.ChangeTask{Paused: new(true)})
 		if got := s.a.looks.Load() - looks; got > 4*acks {
-			t.Errorf("the node has looked at the state %d times", got)
+			t.Errorf("the node read the state %d times", got)
 		}
 
 		s.holds["1"].Advance("unasked")
 		s.pass(time.Second)
 		d, _ := s.state().Database("db1")
 		if got := s.nodes["B"].Tasks(s.state(), d); got[0].Progress.Processed != acks || got[1].Progress.Position != "unasked" {
-			t.Errorf("another node tells %+v and %+v", got[0].Progress, got[1].Progress)
+			t.Errorf("another node reports %+v and %+v", got[0].Progress, got[1].Progress)
 		}
 		s.decide(state.ChangeTask{Name: "db1", DatabaseID: groupID, Task: s.definition("7").Task(), Paused: new(true)})
 		s.wantPasses("7 q1 ends")
@@ -195,7 +195,7 @@ func TestSubscriptions_AreSavedBesideOneWhoGivesUp(t *testing.T) {
 		}
 		leave()
 		if err := errors.Join(<-results["a"], <-results["b"]); !errors.Is(err, context.Canceled) {
-			t.Errorf("those who gave up got %v", err)
+			t.Errorf("the canceled saves returned %v", err)
 		}
 		s.a.connect(true, true)
 		if err := <-results["c"]; err != nil {

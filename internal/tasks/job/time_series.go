@@ -11,7 +11,7 @@ import (
 var timeSeriesPolicies = Job{
 	Name: "TimeSeriesPolicies", Place: OneNode,
 	Refused: "failed to apply the time series configuration",
-	Failed:  "policies of time series not applied",
+	Failed:  "failed to apply time series policies",
 	Tasks: FromRecord("TimeSeries", func(o Options, text []byte) (Plan, error) {
 		c, err := timeseries.ParseConfiguration(text)
 		if err != nil || c.IsIdle() {

@@ -9,7 +9,7 @@ import (
 // tombstoneCleanup purges tombstones at the interval given in the node's settings.
 var tombstoneCleanup = Job{
 	Name: "TombstoneCleanup", Place: EachNode,
-	Failed: "tombstones not removed",
+	Failed: "failed to remove tombstones",
 	Tasks: FromRecord("", func(o Options, _ []byte) (Plan, error) {
 		c := tombstone.Cleaner{DB: o.DB}
 		return Plan{Every: o.CleanTombstonesEvery, Pass: func(ctx context.Context) (int64, error) {

@@ -104,7 +104,7 @@ func (s *sink) catchUp(ctx context.Context) {
 	patience, cancel := context.WithTimeout(ctx, catchUpMax)
 	defer cancel()
 	if err := s.DB.AwaitKnown(patience, written); err != nil && ctx.Err() == nil {
-		s.Logger.Warn("queue sink goes on without the last writes of its previous owner", "err", err)
+		s.Logger.Warn("queue sink continues without the last writes of its previous owner", "err", err)
 		s.status.change(func() { s.status.now.Written = "" })
 	}
 }

@@ -113,7 +113,7 @@ func TestSet_LongAttachmentOfASourceThatRestarts(t *testing.T) {
 		a.put(t, "docs/2", `{}`)
 		g.stop(a)
 		if len(b.names(t, "docs/1")) > 0 {
-			t.Error("the attachment was there before its source stopped: the test shows nothing")
+			t.Error("the attachment arrived before its source stopped, so the test proves nothing")
 		}
 		g.start(a)
 		g.wantSame()

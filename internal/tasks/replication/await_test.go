@@ -34,7 +34,7 @@ func (g *group) await(c *copyOf, id string, n int, most time.Duration) (have int
 		}))
 	}
 	if there < have {
-		g.t.Errorf("%d copies have %s, and %d are said to", there, id, have)
+		g.t.Errorf("%d replicas have %s, but Await reported %d", there, id, have)
 	}
 	return have, err
 }
@@ -56,7 +56,7 @@ func TestSet_Await(t *testing.T) {
 			t.Errorf("with one cut off, %d others have it: %v", have, err)
 		}
 		if have, err := g.await(first, "cut", 2, time.Second); have != 1 || !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("with one cut off, %d others have it: %v, want that time is up", have, err)
+			t.Errorf("with one cut off, %d others have it: %v, want a timeout", have, err)
 		}
 		heal := time.AfterFunc(time.Minute, func() { g.network.Heal("C") })
 		defer heal.Stop()

@@ -117,7 +117,7 @@ func (l *link) greet(ctx context.Context, clear *transport.Conn) (conn *wire, th
 
 // sendCensus sends the IDs of all documents, in parts.
 func (l *link) tellCensus(conn *wire) error {
-	l.set.o.Logger.Info("a replica was away for too long: comparing documents", "db", l.set.o.DB.Name(), "node", l.member.Tag)
+	l.set.o.Logger.Info("replica was offline for too long: comparing documents", "db", l.set.o.DB.Name(), "node", l.member.Tag)
 	for part := (bundle.Census{}); ; part.After = part.Upto {
 		err := l.set.o.DB.View(func(tx *storage.ReadTx) error {
 			ids, more, err := l.set.o.DB.Store().IDs(tx, part.After, censusMax)
@@ -196,13 +196,13 @@ func (l *link) holdBack(ctx context.Context, feed *database.Consumer) {
 	defer l.set.census.take()() // a source accepted after this sees the settled vector without the overdue replica
 	overdue := (l.isOverdue() || held > l.set.o.HeldTombstonesMax) && !l.set.hears(l.member.Replica) && l.set.hasMost()
 	if overdue && !l.isOverdue() {
-		l.set.o.Logger.Warn("a replica is away for too long: deletes are not kept for it any more", "db", l.set.o.DB.Name(), "node", l.member.Tag, "tombstones", held)
+		l.set.o.Logger.Warn("replica is offline for too long: no longer retaining tombstones for it", "db", l.set.o.DB.Name(), "node", l.member.Tag, "tombstones", held)
 	}
 	feed.Abandon(overdue)
 	l.note(func(s *LinkState) { s.HeldBack, s.Overdue = held, overdue })
 	if overdue {
 		if err := l.set.settleNow(ctx); err != nil && ctx.Err() == nil {
-			l.set.o.Logger.Warn("tombstones stay for now", "db", l.set.o.DB.Name(), "err", err)
+			l.set.o.Logger.Warn("failed to advance the settled vector: tombstones are retained for now", "db", l.set.o.DB.Name(), "err", err)
 		}
 	}
 }

@@ -45,7 +45,7 @@ func TestSet_AwayForTooLong(t *testing.T) {
 		c.put(t, "docs/new", `{}`)
 		time.Sleep(time.Minute) //nolint:forbidigo // of the bubble
 		if n := g.forget(); n < 18 {
-			t.Errorf("%d tombstones went, want those of two copies", n)
+			t.Errorf("purged %d tombstones, want those of two replicas", n)
 		}
 		states := a.set.States()
 		if !states[1].Overdue || states[0].Overdue {
@@ -60,7 +60,7 @@ func TestSet_AwayForTooLong(t *testing.T) {
 		}
 		c.put(t, "docs/1", `{}`)
 		if got := g.wantSame(); strings.Contains(got, "likes") {
-			t.Errorf("a new document has counters of before:\n%s", got)
+			t.Errorf("a recreated document has the old counters:\n%s", got)
 		}
 	})
 }
@@ -108,7 +108,7 @@ func (h *history) absence() {
 		h.note("", "pause %s", pause)
 		time.Sleep(pause) //nolint:forbidigo // of the bubble
 	case 3:
-		h.note("", "forgets %d", h.forget())
+		h.note("", "purges %d tombstones", h.forget())
 	case 4, 5:
 		h.note(c.tag, "delete %s", id)
 		h.check(c.db.Do(h.t.Context(), &database.Delete{ID: id}))

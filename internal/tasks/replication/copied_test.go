@@ -17,7 +17,7 @@ func TestSet_Copied(t *testing.T) {
 			must(t, err)
 			one, _, _ := a.set.Copied()
 			if last, all := stats.Documents.LastEtag, a.set.CopiedByAll(); one >= last != byOne || all >= last != byAll {
-				t.Errorf("of %d etags, one copy has %d, and all have %d", last, one, all)
+				t.Errorf("of %d etags, one replica has %d, and all have %d", last, one, all)
 			}
 		}
 		a.put(t, "docs/1", `{}`)

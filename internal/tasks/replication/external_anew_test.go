@@ -38,7 +38,7 @@ func TestExchange_TakesWhatIsMadeAnew(t *testing.T) {
 			wantBody(t, y, `"n":4`)
 		})
 	})
-	for name, deleter := range map[string]int{"after a cluster-wide transaction there": 0, "after one here": 1} {
+	for name, deleter := range map[string]int{"after a cluster-wide transaction at the source": 0, "after a cluster-wide transaction at the destination": 1} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				t, x, y := w.t, w.add(1), w.add(1)
@@ -54,7 +54,7 @@ func TestExchange_TakesWhatIsMadeAnew(t *testing.T) {
 			})
 		})
 	}
-	t.Run("but a write that has not seen the delete is a conflict", func(t *testing.T) {
+	t.Run("a write that has not seen the delete conflicts", func(t *testing.T) {
 		inWorld(t, func(w *world) {
 			t, x, y := w.t, w.add(1), w.add(1)
 			l := w.sink(x, y).connect(0, 0)

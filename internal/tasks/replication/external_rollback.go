@@ -56,7 +56,7 @@ func (o *outside) detectRollbackLocked(x *exchange, p *peer) {
 	if (order == changevector.Before || order == changevector.Equal) && !x.lostWrites()(x.theirMark(p.Received)) {
 		return
 	}
-	o.set.o.Logger.Warn("a database outside the group has lost changes that it had: sending them again",
+	o.set.o.Logger.Warn("external destination was rolled back: resending changes",
 		"db", o.set.o.DB.Name(), "destination", p.Database, "node", x.theirs.Tag)
 	p.Rollbacks++
 	p.Streams = []stream{{Paths: p.Streams[0].Paths, Began: p.Streams[0].Began}}

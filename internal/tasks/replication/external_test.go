@@ -174,7 +174,7 @@ func TestExchange_KeepsTransactionsWhole(t *testing.T) {
 			var err error
 			last, err = y.copies[0].db.Await(t.Context(), last)
 			if must(t, err); last%1500 != 0 {
-				t.Fatalf("%d documents were to be seen", last)
+				t.Fatalf("%d documents are visible, want whole transactions", last)
 			}
 		}
 	})
@@ -331,7 +331,7 @@ func TestExchange_JoinsDatabasesRestoredFromOneBackup(t *testing.T) {
 		wantLine(t, w.wantSame("", true, x, y), "counter likes 3", `"n":2`)
 		x.wantIDs("docs/2", "docs/3")
 		if s := l.status(0); s.Sent.Contents+s.Received.Contents > 0 {
-			t.Errorf("contents have travelled: %+v", s)
+			t.Errorf("contents were transferred: %+v", s)
 		}
 	})
 }
@@ -361,7 +361,7 @@ func TestExchange_ResolvesConflictsAlike(t *testing.T) {
 			}
 		})
 	})
-	t.Run("the settings of the destination count", func(t *testing.T) {
+	t.Run("the settings of the destination apply", func(t *testing.T) {
 		inWorld(t, func(w *world) {
 			t, x, y, z := w.t, w.add(1), w.add(1, keepingConflicts), w.add(1)
 			y.copies[0].put(t, "docs/1", `{"n":1}`)
@@ -374,11 +374,11 @@ func TestExchange_ResolvesConflictsAlike(t *testing.T) {
 				t.Errorf("the database that keeps conflicts has:\n%s", text)
 			}
 			if _, body := z.copies[0].document(t, "docs/1"); !strings.Contains(body, `"n":2`) {
-				t.Errorf("the one behind it has %s", body)
+				t.Errorf("the downstream database has %s", body)
 			}
 		})
 	})
-	t.Run("two receivers make none", func(t *testing.T) {
+	t.Run("two receiving replicas cause no conflict", func(t *testing.T) {
 		inWorld(t, func(w *world) {
 			t, x, y := w.t, w.add(1), w.add(2, keepingConflicts)
 			y.network.Cut("A")

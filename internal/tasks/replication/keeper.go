@@ -47,7 +47,7 @@ func (k *keeper) run(ctx context.Context) {
 		err := k.pass(ctx)
 		if err != nil && err.Error() != said && ctx.Err() == nil {
 			said = err.Error()
-			k.set.o.Logger.Warn("the progress of external replication cannot be stored yet", "db", k.set.o.DB.Name(), "err", err)
+			k.set.o.Logger.Warn("failed to store external replication progress", "db", k.set.o.DB.Name(), "err", err)
 		}
 		if err == nil && k.ends() || !restUntil(ctx, progressEvery, k.wake) {
 			return
@@ -137,7 +137,7 @@ func (k *keeper) measure(tx *storage.ReadTx) (holds map[string]int64, err error)
 			return nil, err
 		}
 		if !p.isOverdue && p.held > most {
-			k.set.o.Logger.Warn("a database outside the group is too far behind: deletes are not kept for it any more", "db", k.set.o.DB.Name(), "destination", p.Database, "tombstones", p.held)
+			k.set.o.Logger.Warn("external destination is too far behind: no longer retaining tombstones for it", "db", k.set.o.DB.Name(), "destination", p.Database, "tombstones", p.held)
 		}
 		p.isOverdue, p.harmless, met[p.Link] = p.held > most, max(at, forgotten), true
 		if before, ok := holds[p.Link]; !p.isOverdue && (!ok || at < before) {

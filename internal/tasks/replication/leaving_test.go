@@ -66,7 +66,7 @@ func TestSet_HandsOverAfterTheOthersHaveForgottenDeletes(t *testing.T) {
 		g.limit(5)
 		got, forgotten := g.returnToLeave(func(c *copyOf) { c.put(g.t, "docs/own", `{}`) })
 		if forgotten != 20 || strings.Count(got, "docs/") != 4 || !strings.Contains(got, "docs/own") {
-			g.t.Errorf("they had forgotten %d tombstones, want 20; and have\n%s", forgotten, got)
+			g.t.Errorf("they had purged %d tombstones, want 20; and have\n%s", forgotten, got)
 		}
 	})
 }
@@ -90,7 +90,7 @@ func TestSet_ForgetsWhoHasLeftWhileItWasClosed(t *testing.T) {
 		must(g.t, g.copies[0].db.Do(g.t.Context(), &database.Delete{ID: "docs/1"}))
 		g.wantSame()
 		if n := g.forget(); n != 2 {
-			g.t.Errorf("%d tombstones went, want those of both copies", n)
+			g.t.Errorf("purged %d tombstones, want those of both replicas", n)
 		}
 	})
 }

@@ -127,7 +127,7 @@ func (l *link) follow(ctx context.Context) *database.Consumer {
 		}
 		if text := err.Error(); text != said && ctx.Err() == nil {
 			said = text
-			l.set.o.Logger.Warn("replication cannot begin yet", "db", l.set.o.DB.Name(), "node", l.member.Tag, "err", err)
+			l.set.o.Logger.Warn("failed to start replication", "db", l.set.o.DB.Name(), "node", l.member.Tag, "err", err)
 		}
 		l.note(func(s *LinkState) { s.Connected, s.Err = false, err })
 		if retry.Sleep(ctx, pause) != nil {

@@ -53,7 +53,7 @@ func (g *group) serveUntil(is func() bool) time.Duration {
 		g.copies[0].requests.Add(1)
 		g.copies[1].requests.Add(1)
 		if time.Since(began) > time.Minute {
-			g.t.Fatalf("waited in vain; C has got %+v", g.copies[2].set.Traffic())
+			g.t.Fatalf("timed out; C has received %+v", g.copies[2].set.Traffic())
 		}
 	}
 	return time.Since(began)
@@ -122,6 +122,6 @@ func TestMentor_AnotherGoesOnWhereItWas(t *testing.T) {
 			})
 		})
 	}
-	f("nobody decides", func(g *group, _ *atomic.Pointer[string]) { g.network.Cut("B") })
-	f("the cluster names another", func(_ *group, mentor *atomic.Pointer[string]) { mentor.Store(new("A")) })
+	f("the mentor is partitioned", func(g *group, _ *atomic.Pointer[string]) { g.network.Cut("B") })
+	f("the cluster designates another mentor", func(_ *group, mentor *atomic.Pointer[string]) { mentor.Store(new("A")) })
 }

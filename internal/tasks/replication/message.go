@@ -93,7 +93,7 @@ type batch struct {
 func appendBatch(dst []byte, b *batch) []byte {
 	head, err := json.Marshal(b.header)
 	if err != nil {
-		panic("BUG: the header of a batch has no JSON: " + err.Error())
+		panic("BUG: cannot marshal batch header: " + err.Error())
 	}
 	dst = append(binary.AppendUvarint(dst, uint64(len(head))), head...)
 	return append(dst, b.items...)

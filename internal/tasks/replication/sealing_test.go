@@ -84,13 +84,13 @@ func TestSet_EncryptedDatabases(t *testing.T) {
 		}
 		for _, state := range a.set.States() {
 			if state.Tag == "C" && (state.Err == nil || !strings.Contains(state.Err.Error(), "different keys")) {
-				t.Errorf("the link to the node with another key says %v", state.Err)
+				t.Errorf("the link to the node with another key has the error %v", state.Err)
 			}
 		}
 		for _, tap := range taps {
 			tap.mu.Lock()
 			if s := tap.seen.String(); strings.Contains(s, "clark-kent") || strings.Contains(s, "superman") || strings.Contains(s, "docs/1") {
-				t.Error("something went over the network in clear")
+				t.Error("data was sent in plaintext")
 			}
 			tap.mu.Unlock()
 		}

@@ -200,7 +200,7 @@ func (s *Set) start(m Member, leaves bool) {
 // removeConsumer removes the change feed consumer of a former member.
 func (s *Set) forget(tag string) {
 	if err := s.o.DB.Unfollow(s.ctx, consumerPrefix+tag); err != nil && s.ctx.Err() == nil {
-		s.o.Logger.Warn("the change feed still waits for a node that has left", "db", s.o.DB.Name(), "node", tag, "err", err)
+		s.o.Logger.Warn("failed to remove the change feed consumer of a former member", "db", s.o.DB.Name(), "node", tag, "err", err)
 	}
 }
 
@@ -226,7 +226,7 @@ func (s *Set) forgetGone(all []Member) {
 		return nil
 	})
 	if err != nil {
-		s.o.Logger.Warn("the change feed may still wait for nodes that have left", "db", s.o.DB.Name(), "err", err)
+		s.o.Logger.Warn("failed to list the change feed consumers of former members", "db", s.o.DB.Name(), "err", err)
 	}
 }
 

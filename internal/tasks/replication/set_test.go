@@ -83,7 +83,7 @@ func TestSet_SettlesAndRests(t *testing.T) {
 			for _, c := range g.copies {
 				got, err := c.db.CleanTombstones(t.Context(), 1<<60)
 				if err != nil || got != want {
-					t.Errorf("node %s has forgotten %d deletes, want %d: %v", c.tag, got, want, err)
+					t.Errorf("node %s purged %d tombstones, want %d: %v", c.tag, got, want, err)
 				}
 			}
 		}

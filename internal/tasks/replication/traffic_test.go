@@ -33,7 +33,7 @@ func TestSet_NothingCrossesTwice(t *testing.T) {
 		for _, c := range g.copies {
 			got := c.set.Traffic()
 			if got.Changes < 900 || got.RepeatedChanges*100 > got.Changes || got.RepeatedBytes*100 > got.Bytes {
-				t.Errorf("to node %s came %+v", c.tag, got)
+				t.Errorf("node %s received %+v", c.tag, got)
 			}
 		}
 	})

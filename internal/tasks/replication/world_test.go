@@ -145,7 +145,7 @@ func (l *line) rows() (out, back int64) {
 func (l *line) wantRows(out, back int64) {
 	l.from.t.Helper()
 	if gotOut, gotBack := l.rows(); gotOut != out || gotBack != back {
-		l.from.t.Errorf("line %s has carried %d rows out and %d back, want %d and %d", l.dials.Link, gotOut, gotBack, out, back)
+		l.from.t.Errorf("task %s has transferred %d rows out and %d back, want %d and %d", l.dials.Link, gotOut, gotBack, out, back)
 	}
 }
 
@@ -248,6 +248,6 @@ func (g *group) wantTombstones(want int64) {
 	g.t.Helper()
 	pass(25 * time.Second) // links within the group advance their consumers only infrequently
 	if left := g.clean(); slices.Min(left) != want || slices.Max(left) != want {
-		g.t.Errorf("the copies of group %d keep %v tombstones, want %d", g.base, left, want)
+		g.t.Errorf("the replicas of group %d keep %v tombstones, want %d", g.base, left, want)
 	}
 }

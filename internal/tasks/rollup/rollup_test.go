@@ -203,7 +203,7 @@ func TestApply_ForgetsWhatWasDeletedWhole(t *testing.T) {
 	n.want("HR@ByTen", []timeseries.Entry{{At: at(0).At, Values: []float64{1, 1, 1, 1, 1, 1}}})
 	must(t, n.View(func(tx *storage.ReadTx) error {
 		for r, err := range n.Store().DueSeries(tx, c, second(n.Now()), nil) {
-			t.Errorf("something is still to be done: %+v, %v", r, err)
+			t.Errorf("work is still due: %+v, %v", r, err)
 		}
 		return nil
 	}))

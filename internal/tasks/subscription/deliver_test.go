@@ -73,7 +73,7 @@ func TestWorker_IsNotConfirmedWithoutASave(t *testing.T) {
 		w := k.connect(workerOptions{}).want("a")
 		k.locked(func() { k.saveErr = errors.New("disk full") })
 		if closed := wantError[*subscription.ClosedError](t, w.Ack(t.Context(), w.batch.ID, nil), "disk full"); !closed.CanReconnect {
-			t.Error("the worker is told to stay away")
+			t.Error("CanReconnect is false, want true")
 		}
 		if err := k.stop(); err == nil || len(n.hub.Status("orders").Errors) != 1 {
 			t.Errorf("the run ends with %v and %+v", err, n.hub.Status("orders"))
@@ -265,7 +265,7 @@ func TestBudget_StalledWorkersDoNotStopOthers(t *testing.T) {
 			t.Errorf("got batches of %v documents", sizes)
 		}
 		if n.hub.Close(); budget.UsedBytes() != 0 {
-			t.Errorf("%d bytes stay taken", budget.UsedBytes())
+			t.Errorf("%d bytes of the budget were not released", budget.UsedBytes())
 		}
 	})
 }

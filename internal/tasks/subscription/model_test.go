@@ -76,7 +76,7 @@ func TestQueue_MatchesModel(t *testing.T) {
 	}
 	for _, what := range []string{"dead letter", "retry", "stored follower", "split", "paused", "far ahead", "stale"} {
 		if seen[what] == 0 && *modelSeed == 0 {
-			t.Errorf("never came up: %s", what)
+			t.Errorf("case never occurred: %s", what)
 		}
 	}
 }
@@ -233,7 +233,7 @@ func (w *world) checkBatch(batch []*entry, size int) {
 		for _, older := range w.versions[:e.etag-1] {
 			isBefore := func(b *entry) bool { return b.etag == older.etag }
 			if shareGroup(older.row, v.row) && w.exists(older) && older.matches && !older.handled && !older.isFreed && !slices.ContainsFunc(batch[:i], isBefore) {
-				w.failf("%v passes %v", v.row, older.row)
+				w.failf("%v overtakes %v", v.row, older.row)
 			}
 		}
 		w.note("retry", isStored)
@@ -286,7 +286,7 @@ func (w *world) flush() {
 	}
 	for _, etag := range e.done {
 		if v := w.versions[etag-1]; v.matches && !v.handled {
-			w.failf("%v is done, and nobody has handled it", v.row)
+			w.failf("%v is done, but no worker has handled it", v.row)
 		}
 	}
 	for _, etag := range slices.Concat(e.done, e.dropped) {
@@ -309,7 +309,7 @@ func (w *world) save() {
 func (w *world) drain() {
 	for round := 0; w.q.count > 0 || w.at < int64(len(w.versions)); round++ {
 		if round > 1000 {
-			w.failf("%d documents never leave", w.q.count)
+			w.failf("%d documents are never delivered", w.q.count)
 		}
 		w.now = w.now.Add(time.Second)
 		for w.visit(10, 1); len(w.flights) > 0; {

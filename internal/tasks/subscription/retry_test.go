@@ -143,7 +143,7 @@ func TestRetries_HoldTheirKey(t *testing.T) {
 // The position must not wait for a retry, however many documents follow it.
 func TestRetries_OfOneKeyDoNotStopOthers(t *testing.T) {
 	if testing.Short() {
-		t.Skip("stores 20,000 documents; the model has the same in small")
+		t.Skip("stores 20,000 documents; the model test covers this at a small scale")
 	}
 	synctest.Test(t, func(t *testing.T) {
 		n := plainNode(t)

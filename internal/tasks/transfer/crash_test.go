@@ -38,7 +38,7 @@ func TestImport_SurvivesPowerCut(t *testing.T) {
 	want := whole.contents()
 	must(t, whole.Close())
 	if len(reports) < 8 {
-		t.Fatalf("only %d reports: the test shows less than it should", len(reports))
+		t.Fatalf("only %d reports: too few for a meaningful test", len(reports))
 	}
 	random, modes, ops := rand.New(rand.NewPCG(1, 2)), memfs.CrashModes(), disk.OpCount()+1
 	for i := range images {

@@ -83,7 +83,7 @@ func TestImport_StoresForeignAttachments(t *testing.T) {
 	stopped, err := importForeign(t, db, raven[:len(raven)/3*2+2000], transfer.ImportOptions{})
 	mark, _ := dump.ParseMark(stopped.Mark)
 	if err == nil || mark.Items != 1 {
-		t.Fatalf("a cut file: got %s and %v", mark, err)
+		t.Fatalf("truncated file: got %s and %v", mark, err)
 	}
 	if _, err := importForeign(t, db, raven, transfer.ImportOptions{Resume: mark}); err != nil {
 		t.Fatal(err)

@@ -95,7 +95,7 @@ func (d *decisions) Propose(_ context.Context, cmd state.Command) error {
 	case state.PutClientConfiguration:
 		d.record["Client"] = string(cmd.Configuration)
 	default:
-		return fmt.Errorf("nobody expected %T", cmd)
+		return fmt.Errorf("unexpected command %T", cmd)
 	}
 	return nil
 }
@@ -203,7 +203,7 @@ func (g *target) takeInParts(file []byte, o transfer.ImportOptions, first int) e
 			o.Resume, err = dump.ParseMark(stopped.Report.Mark)
 			must(g.t, err)
 			if o.Resume == before && o.ProblemsMax > 0 {
-				g.t.Fatalf("it does not get beyond %s: %v", before, stopped.Err)
+				g.t.Fatalf("the import makes no progress beyond %s: %v", before, stopped.Err)
 			}
 			if _, bad := errors.AsType[*transfer.ProblemsError](stopped.Err); bad {
 				o.ProblemsMax = 1 // tolerate the problem at which it stopped
@@ -253,7 +253,7 @@ func FuzzImport(f *testing.F) {
 			err = stopped.Err
 		}
 		if fmt.Sprint(err) != fmt.Sprint(partsErr) {
-			t.Errorf("whole it ends with %v, in parts with %v", err, partsErr)
+			t.Errorf("uninterrupted import returns %v, resumed import %v", err, partsErr)
 		}
 		if whole.missed || parts.missed {
 			// If a document occurs twice, a content can be deleted with its only owner, while a
@@ -273,7 +273,7 @@ func wantAllAccountedFor(t testing.TB, g *target, file []byte, o transfer.Import
 	bad := map[int64]bool{}
 	for _, p := range report.Problems {
 		if p.Line < 1 || p.Column < 1 || p.Message == "" {
-			t.Errorf("a problem without its place: %+v", p)
+			t.Errorf("problem without a position: %+v", p)
 		}
 		bad[p.Item] = true
 	}
@@ -321,7 +321,7 @@ func wantAllAccountedFor(t testing.TB, g *target, file []byte, o transfer.Import
 		}
 	}
 	if len(last) > 0 {
-		t.Errorf("documents are neither there nor reported: %v", slices.Collect(maps.Keys(last)))
+		t.Errorf("documents are neither stored nor reported: %v", slices.Collect(maps.Keys(last)))
 	}
 }
 

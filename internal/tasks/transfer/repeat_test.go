@@ -84,7 +84,7 @@ func TestImport_AgainDoublesNothing(t *testing.T) {
 		foreseen := g.send(secondParams+"&dryRun=true", second)
 		report, stats := g.send(secondParams, second), g.stats()
 		if report.Outcomes != want || foreseen.Outcomes != want || stats.Documents != documents || stats.Revisions != documents+want.ReplacedCount {
-			t.Errorf("got %+v, foreseen %+v, %+v; want %+v and %d documents", report.Outcomes, foreseen.Outcomes, stats, want, documents)
+			t.Errorf("got %+v, dry run %+v, %+v; want %+v and %d documents", report.Outcomes, foreseen.Outcomes, stats, want, documents)
 		}
 	}
 	const file, broken = "a,b\n1,x\n1,x\n2,y\n3,z\n", "a,b\n1,x\n1,x\n\"2\"2,y\n3,z\n"

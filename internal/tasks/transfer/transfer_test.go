@@ -123,7 +123,7 @@ func TestExport_GivesWayToWrites(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := len(textsOf(t, copied)); got != 300 {
-			t.Errorf("%d documents came over, want 300", got)
+			t.Errorf("imported %d documents, want 300", got)
 		}
 	}
 }

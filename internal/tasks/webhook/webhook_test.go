@@ -92,7 +92,7 @@ func (b *bench) run(t *testing.T) string {
 	})
 	all := strings.Join(append(b.trouble, b.story...), " ")
 	if strings.Contains(all, "-token") || strings.Contains(all, secret[len("whsec_"):]) || strings.Contains(all, "private") {
-		t.Errorf("something leaks: %s", all)
+		t.Errorf("a secret was leaked: %s", all)
 	}
 	return strings.Join(b.story, ", ")
 }

@@ -294,7 +294,7 @@ func (d *Database) locateRow(t testing.TB, tx *storage.ReadTx, r section.Row) {
 	id := idOf(t, r.Data)
 	l, ok := d.Live[id]
 	if !ok {
-		t.Fatalf("row of %q, which is no document", id)
+		t.Fatalf("row of %q, which is not a live document", id)
 	}
 	l.Slot = r.ID.Page()
 	l.First, l.Last = l.Slot, l.Slot

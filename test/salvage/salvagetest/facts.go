@@ -51,7 +51,7 @@ func FactsOf(t testing.TB, db *database.DB) Facts {
 			must(t, err)
 			f.revision(&r)
 			if before := newest[key(r.ID)]; before.After(r.LastModified) {
-				t.Errorf("revisions of %s are out of order: one of %s is behind one of %s", r.ID, r.LastModified, before)
+				t.Errorf("revisions of %s are out of order: one of %s follows one of %s", r.ID, r.LastModified, before)
 			}
 			newest[key(r.ID)] = r.LastModified
 		}

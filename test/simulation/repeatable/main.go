@@ -45,7 +45,7 @@ var edits = []edit{
 	{
 		"runtime/rand.go",
 		"// randn is like rand() % n but faster.\n",
-		`// drawing returns the bubble that the processor works for. Its timers run on a stack of the system.
+		`// drawing returns the bubble that the current thread works for. Timers run on a system stack.
 //
 //go:nosplit
 func drawing() *synctestBubble {
@@ -59,7 +59,7 @@ func drawing() *synctestBubble {
 	return nil
 }
 
-// drawBelow returns a number below n. What the runtime draws for itself, at moments that depend on the clock, comes from elsewhere.
+// drawBelow returns a number below n. The runtime's own random numbers, whose timing depends on the clock, use another source.
 func drawBelow(n uint32) uint32 {
 	if b := drawing(); b != nil {
 		return uint32(b.draw() >> 32 * uint64(n) >> 32)

@@ -35,7 +35,7 @@ func TestExport_ForSpreadsheetsComesBack(t *testing.T) {
 	f("", "export", url, "--only", "Cells", "--spreadsheet", "--decimal", ",", file)
 	f("", "document", "delete", url, "cells/1")
 	if got := f("", "import", url, file); !strings.Contains(got, `column "Formula": an apostrophe`) {
-		t.Errorf("the import does not tell of the apostrophe: %s", got)
+		t.Errorf("the import does not mention the apostrophe: %s", got)
 	}
 	if got := f("", "query", url, "from Cells", "-o", "ndjson"); !strings.Contains(got, fields) {
 		t.Errorf("got %s, want %s in it", got, fields)

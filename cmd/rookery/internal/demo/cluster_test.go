@@ -65,12 +65,12 @@ func (s *demoSession) await(patterns ...string) {
 		select {
 		case line, ok := <-s.lines:
 			if !ok {
-				s.t.Fatalf("the demo has ended without saying %q", patterns)
+				s.t.Fatalf("the demo ended without printing %q", patterns)
 			}
 			s.seen = append(s.seen, line)
 			patterns = slices.DeleteFunc(patterns, func(p string) bool { return regexp.MustCompile(p).MatchString(line) })
 		case <-stuck:
-			s.t.Fatalf("the demo never says %q", patterns)
+			s.t.Fatalf("timed out waiting for the demo to print %q", patterns)
 		}
 	}
 }

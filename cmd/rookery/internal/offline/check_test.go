@@ -92,7 +92,7 @@ func TestCheck_FindsDamageBehindValidChecksums(t *testing.T) {
 			for _, dir := range []string{dataDir, path.Dir(path.Dir(indexDir)), indexDir} {
 				var out strings.Builder
 				if err := check(&out, vfs.OS(), dir); err != nil || !strings.Contains(out.String(), indexDir+": transaction") {
-					t.Fatalf("check of the sound %s: %v\n%s", dir, err, &out)
+					t.Fatalf("check of the undamaged %s: %v\n%s", dir, err, &out)
 				}
 			}
 			index := strings.TrimPrefix(indexDir, dataDir)

@@ -50,7 +50,7 @@ func TestCompact_PrintsSizes(t *testing.T) {
 		t.Errorf("printed %q, %v", out.String(), err)
 	}
 	if errOut.Len() > 0 {
-		t.Errorf("printed %q where no terminal is", errOut.String())
+		t.Errorf("printed %q without a terminal", errOut.String())
 	}
 	if err := check(&out, disk, "data"); err != nil {
 		t.Error(err)

@@ -65,7 +65,7 @@ func TestSalvage_GoesOnBehindADatabaseWithAnotherKey(t *testing.T) {
 			}
 		}
 		if n := strings.Count(said.String(), "not salvaged: "); n != 4-len(saved) {
-			t.Errorf("%s: %d databases are said not to be salvaged, want %d:\n%s", what, n, 4-len(saved), said.String())
+			t.Errorf("%s: %d databases are reported as not salvaged, want %d:\n%s", what, n, 4-len(saved), said.String())
 		}
 	}
 	f("without a key", nil, "2", "a-plain", "c-plain")

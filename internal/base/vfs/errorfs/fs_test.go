@@ -90,7 +90,7 @@ func TestFail_EachOperationInTurn(t *testing.T) {
 			t.Errorf("operation %d (%v) did not fail", n, failed.Kind)
 		}
 		if failed.Seq != n {
-			t.Errorf("operation %d says that it is %d", n, failed.Seq)
+			t.Errorf("operation %d has Seq %d", n, failed.Seq)
 		}
 	}
 }
@@ -154,7 +154,7 @@ func TestFail_OneOperationWaitsWhileOthersGoOn(t *testing.T) {
 		}()
 		// reads past the end; it only matters that it does not block
 		if _, err := f.ReadAt(make([]byte, 1), 9); err == nil {
-			t.Error("read behind the end")
+			t.Error("a read past the end succeeded")
 		}
 		select {
 		case err := <-done:

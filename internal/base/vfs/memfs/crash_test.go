@@ -196,7 +196,7 @@ func TestAfterCrash_WriteThroughInFlightMayBeTorn(t *testing.T) {
 	}
 	disk := settled(t, 4096, memfs.DieAtOp(4))
 	if err := writeOne(disk); err == nil {
-		t.Fatal("the write went through without power")
+		t.Fatal("the write succeeded after the power cut")
 	}
 	wantOutcomes(t, disk, memfs.SyncedOnly, "f: 4096×\"o\"\n")
 	wantOutcomes(t, disk, memfs.AllWritten, "f: 4096×\"t\"\n")
@@ -335,7 +335,7 @@ func wantOfPast(t *rapid.T, mode memfs.CrashMode, left []byte, past [][]byte) {
 	for at := 0; at < len(left); at += 512 {
 		sector := left[at:min(at+512, len(left))]
 		if !anySector(past, sector, at) {
-			t.Fatalf("%v: bytes from %d on were never so: %s", mode, at, runs(sector))
+			t.Fatalf("%v: the sector at %d never had this content: %s", mode, at, runs(sector))
 		}
 	}
 }

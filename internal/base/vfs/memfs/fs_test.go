@@ -94,6 +94,6 @@ func TestFS_GrowsWithoutCopyingEachTime(t *testing.T) {
 		off += int64(len(page))
 	})
 	if allocs > 1 {
-		t.Errorf("%v allocations an appended page, want at most 1 on average", allocs)
+		t.Errorf("%v allocations per appended page, want at most 1 on average", allocs)
 	}
 }

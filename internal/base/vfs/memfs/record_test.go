@@ -219,7 +219,7 @@ func TestOps_AreInOrder(t *testing.T) {
 	var got []string
 	for i, op := range disk.Ops() {
 		if op.Seq != i {
-			t.Fatalf("operation %d says it is %d", i, op.Seq)
+			t.Fatalf("operation %d has Seq %d", i, op.Seq)
 		}
 		got = append(got, op.String())
 	}

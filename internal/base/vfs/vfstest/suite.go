@@ -21,22 +21,22 @@ func Run(t *testing.T, open func(t testing.TB) (fsys vfs.FS, dir string)) {
 		name string
 		run  func(d *disk)
 	}{
-		{"Open says which files are missing or in the way", openModes},
+		{"Open reports missing and existing files", openModes},
 		{"Files read back what was written", readBack},
-		{"Writing needs leave", readOnly},
-		{"Closed files refuse", closedFile},
-		{"Truncate cuts and grows with zeros", truncate},
+		{"Read-only files reject writes", readOnly},
+		{"Closed files return ErrClosed", closedFile},
+		{"Truncate shrinks and extends with zeros", truncate},
 		{"Allocate only grows", allocate},
-		{"Discard keeps the length and what is around", discard},
+		{"Discard keeps the length and adjacent data", discard},
 		{"Mappings show later writes and outlive the file", mapping},
 		{"Mappings do not reach beyond the end", mapBeyond},
-		{"WriteThrough reads back, at any place", writeThrough},
-		{"Directories list, nest and go", directories},
+		{"WriteThrough data is readable at any offset", writeThrough},
+		{"Directories can be listed, nested and removed", directories},
 		{"Rename replaces, and moves between directories", rename},
 		{"Removed files can still be used while open", removedWhileOpen},
 		{"Lock is exclusive until closed", lock},
 		{"WriteFileDurable replaces", writeFileDurable},
-		{"Writers beside each other and readers do not meet", concurrent},
+		{"Concurrent access to disjoint ranges is safe", concurrent},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {

@@ -25,17 +25,17 @@ func TestFS_TimesWhatACommitWaitsFor(t *testing.T) {
 			gate, done := slow.Hold(func(errorfs.Op) bool { return true }), make(chan error)
 			go func() { done <- op(file) }()
 			if <-time.After(999 * time.Millisecond); disk.Hangs() {
-				t.Errorf("%s hangs before its time", name)
+				t.Errorf("%s is reported as stalled before the limit", name)
 			}
 			if <-time.After(time.Second); disk.Hangs() != want {
-				t.Errorf("%s after 2 s: hangs is %v, want %v", name, !want, want)
+				t.Errorf("%s after 2 s: Stalled is %v, want %v", name, !want, want)
 			}
 			gate.Open <- nil
 			if err := <-done; err != nil {
 				t.Fatal(err)
 			}
 			if <-time.After(time.Second); disk.Hangs() || disk.HungWithin(time.Second) || disk.HungWithin(2*time.Second) != want {
-				t.Errorf("%s is misjudged a second after it ended", name)
+				t.Errorf("%s: wrong stall state one second after it ended", name)
 			}
 		})
 	}

@@ -52,7 +52,7 @@ func TestSearch_EndsWithItsBudget(t *testing.T) {
 			ended, cancel := context.WithCancel(t.Context())
 			cancel()
 			if err := run(ended); !errors.Is(err, context.Canceled) {
-				t.Errorf("%s after its end: %v", name, err)
+				t.Errorf("%s after cancellation: %v", name, err)
 			}
 		})
 	}

@@ -159,7 +159,7 @@ func TestBucket_OfACondition(t *testing.T) {
 			t.Errorf("%+v, %v", got, err)
 		}
 		if got, err := result.Bucket(inverted.None{}, "b"); err != nil || got.Rows != 0 || got.Sums[0].Count != 0 {
-			t.Errorf("of nothing: %+v, %v", got, err)
+			t.Errorf("empty bucket: %+v, %v", got, err)
 		}
 	})
 }

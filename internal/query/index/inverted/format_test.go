@@ -62,7 +62,7 @@ func TestTerm_SortsLikeItsValue(t *testing.T) {
 			t.Fatalf("%s and %s: %x and %x, want order %d", a.Raw(), b.Raw(), x, y, want)
 		}
 		if !bytes.Equal(x, y) && bytes.HasPrefix(x, y) {
-			t.Fatalf("%s begins %s: %x and %x", b.Raw(), a.Raw(), y, x)
+			t.Fatalf("the term of %s is a prefix of the term of %s: %x and %x", b.Raw(), a.Raw(), y, x)
 		}
 	})
 }

@@ -201,7 +201,7 @@ func wantSame(t *rapid.T, x *index, m model, q inverted.Query, orders []inverted
 		ids, total, repeated := hitsOf(t, r, inverted.Request{Query: q, Order: orders})
 		slices.Sort(ids)
 		if diff := cmp.Diff(ids, wantIDs); diff != "" || total != wantRows || total != len(ids)+repeated {
-			t.Fatalf("%#v\ndocuments (- found, + wanted):\n%s%d rows, want %d; %d repeated", q, diff, total, wantRows, repeated)
+			t.Fatalf("%#v\ndocuments (- found, + wanted):\n%s%d rows, want %d; %d duplicates", q, diff, total, wantRows, repeated)
 		}
 		result, err := r.Search(t.Context(), inverted.Request{Query: q, Order: orders, Repeated: true})
 		if err != nil {

@@ -182,6 +182,6 @@ func TestWriter_RefusesWrongPlaces(t *testing.T) {
 	f(7, begin+"a place is a text in WKT, or an array of latitude and longitude, not a number")
 	f([]float64{math.Pi * 100, 1}, begin+"there is no latitude 314.1592653589793 with longitude 1")
 	if x.w.Documents() != 0 {
-		t.Error("something of a refused document was gathered")
+		t.Error("part of a rejected document was buffered")
 	}
 }

@@ -77,7 +77,7 @@ func TestTotalCache_HoldsForEachSnapshot(t *testing.T) {
 		}
 	}
 	if remembered < 300 {
-		t.Errorf("%d of 2400 totals were remembered, want 300 at least", remembered)
+		t.Errorf("%d of 2400 totals were cached, want at least 300", remembered)
 	}
 }
 

@@ -8,7 +8,7 @@ func Canonical(number []byte) string {
 	d := decoder{src: appendAmount(nil, parseAmount(number))}
 	a := d.amount()
 	if d.bad || d.more() {
-		panic("a stored amount is not read as it was written")
+		panic("a stored decimal does not round-trip")
 	}
 	return string(a.appendText(nil))
 }

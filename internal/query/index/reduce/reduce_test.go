@@ -111,7 +111,7 @@ func (f follower) flush(t rapid.TB, e *storagetest.Env, w flusher) {
 	must(t, e.Update(func(tx *storage.WriteTx) error {
 		return w.Flush(context.Background(), tx, func(c reduce.Change) error {
 			if c.Group <= last {
-				t.Errorf("group %d is told after %d", c.Group, last)
+				t.Errorf("group %d was reported after %d", c.Group, last)
 			}
 			last = c.Group
 			before, was := f[c.Group]
@@ -120,7 +120,7 @@ func (f follower) flush(t rapid.TB, e *storagetest.Env, w flusher) {
 				f[c.Group] = string(c.Row.Text())
 			}
 			if c.Err == nil && (!was && c.Row == nil || was && c.Row != nil && before == f[c.Group]) {
-				t.Errorf("group %d is told without a change: %s", c.Group, c.Row.Text())
+				t.Errorf("group %d was reported without a change: %s", c.Group, c.Row.Text())
 			}
 			return nil
 		})
@@ -143,7 +143,7 @@ func (f follower) check(t rapid.TB, e *storagetest.Env, want []string) {
 			}
 		}
 		if !maps.Equal(f, stored) {
-			t.Errorf("told   %v\nstored %v", f, stored)
+			t.Errorf("reported %v\nstored   %v", f, stored)
 		}
 		return nil
 	}))

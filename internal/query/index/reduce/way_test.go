@@ -28,13 +28,13 @@ func TestGuide_ExplainsResults(t *testing.T) {
 		ways, err := g.From("things/1000")
 		must(t, err)
 		if len(ways) != 2 {
-			t.Fatalf("got %d ways", len(ways))
+			t.Fatalf("got %d paths", len(ways))
 		}
 		for _, way := range ways {
 			checkWay(t, &way, "things/1000")
 		}
 		if many := ways[1]; string(many.Key) != `["many"]` || len(many.Nodes) < 2 || string(many.Given) != `{"K":"many","Count":1,"Sum":1000,"Max":1000}` {
-			t.Errorf("got a way of %d nodes to %s, from %s", len(many.Nodes), many.Key, many.Given)
+			t.Errorf("got a path of %d nodes to %s, from %s", len(many.Nodes), many.Key, many.Given)
 		}
 
 		key, err := jsondoc.Parse([]byte(`["many"]`))
@@ -49,7 +49,7 @@ func TestGuide_ExplainsResults(t *testing.T) {
 		must(t, err)
 		checkWay(t, &through, through.Nodes[len(through.Nodes)-1].Items[0].Document)
 		if through.Nodes[0].Chosen != len(root.Nodes[0].Items)-1 {
-			t.Errorf("the way to the last item goes through %d", through.Nodes[0].Chosen)
+			t.Errorf("the path to the last item goes through %d", through.Nodes[0].Chosen)
 		}
 		if _, ok, err := g.To([]jsondoc.Value{key.Root()}, 0); ok || err != nil {
 			t.Errorf("found a group that is not there: %v", err)

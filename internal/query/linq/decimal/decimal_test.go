@@ -14,7 +14,7 @@ func parse(t testing.TB, s string) decimal.Decimal {
 	t.Helper()
 	d, ok := decimal.Parse(s)
 	if !ok {
-		t.Fatalf("%s is not taken", s)
+		t.Fatalf("failed to parse %s", s)
 	}
 	return d
 }

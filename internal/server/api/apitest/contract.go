@@ -166,7 +166,7 @@ func (c *Contract) checkQuery(op map[string]any, query string) (problems []strin
 		values, sent := given[strings.ToLower(name)]
 		delete(given, strings.ToLower(name))
 		if !sent && p["required"] == true {
-			problems = append(problems, fmt.Sprintf("parameter %s is missing, and the request went well", name))
+			problems = append(problems, fmt.Sprintf("parameter %s is missing, but the request succeeded", name))
 		}
 		s, _ := p["schema"].(map[string]any)
 		if s["type"] == "array" {
@@ -174,7 +174,7 @@ func (c *Contract) checkQuery(op map[string]any, query string) (problems []strin
 		}
 		for _, v := range values {
 			if v != "" && !fits(s, v) {
-				problems = append(problems, fmt.Sprintf("parameter %s is %q, which is no %v", name, v, s))
+				problems = append(problems, fmt.Sprintf("parameter %s is %q, which does not match %v", name, v, s))
 			}
 		}
 	}
@@ -206,7 +206,7 @@ func (c *Contract) checkBody(op map[string]any, pointer string, x *RoundTrip) []
 	if !ok {
 		return nil // the route ignores the body
 	}
-	return validate(c.requests, "the body of the request", content, pointer+"/requestBody/content", x.Type, x.Body)
+	return validate(c.requests, "the request body", content, pointer+"/requestBody/content", x.Type, x.Body)
 }
 
 func (c *Contract) checkAnswer(op map[string]any, pointer string, x *RoundTrip) []string {
@@ -223,7 +223,7 @@ func (c *Contract) checkAnswer(op map[string]any, pointer string, x *RoundTrip) 
 		answer, _ = lookup(op, "responses", status).(map[string]any)
 	}
 	content, _ := answer["content"].(map[string]any)
-	return validate(c.answers, "the answer", content, pointer+"/responses/"+status+"/content", x.AnswerType, x.Answer)
+	return validate(c.answers, "the response", content, pointer+"/responses/"+status+"/content", x.AnswerType, x.Answer)
 }
 
 // validate checks a body against the schema of its media type, if there is one.
@@ -251,7 +251,7 @@ func validate(c *jsonschema.Compiler, what string, content map[string]any, point
 	}
 	value, err := jsonschema.UnmarshalJSON(strings.NewReader(body))
 	if err != nil {
-		return []string{what + " is no JSON: " + err.Error()}
+		return []string{what + " is not valid JSON: " + err.Error()}
 	}
 	if err := schema.Validate(value); err != nil {
 		return []string{what + ": " + err.Error()}
@@ -307,6 +307,6 @@ func checkRoundTrip(t testing.TB, x *RoundTrip) {
 		t.Fatal(err)
 	}
 	for _, problem := range c.Check(x) {
-		t.Errorf("%s %s: %d is not what the route table says: %s", x.Method, x.Target, x.Status, problem)
+		t.Errorf("%s %s: %d does not match the route table: %s", x.Method, x.Target, x.Status, problem)
 	}
 }

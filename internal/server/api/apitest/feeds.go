@@ -43,7 +43,7 @@ func (n *Node) GetArchive(path string) map[string]string {
 	files := map[string]string{}
 	for _, f := range archive.File {
 		if f.Modified.Year() < 2000 {
-			n.T.Errorf("%s is of %v", f.Name, f.Modified)
+			n.T.Errorf("%s has the modification time %v", f.Name, f.Modified)
 		}
 		r, err := f.Open()
 		if err != nil {
@@ -133,7 +133,7 @@ func (n *Node) OpenSocket(path string) (next func() string) {
 		defer cancel()
 		_, text, err := conn.Read(ctx)
 		if err != nil || !json.Valid(text) {
-			n.T.Fatalf("%s ends with %v, %q", path, err, text)
+			n.T.Fatalf("reading from %s: %v, %q", path, err, text)
 		}
 		return string(text)
 	}

@@ -187,7 +187,7 @@ func WantAsAdmin(t *testing.T, n *nodetest.Node, status int, method, path, body 
 func StartFullNode(t *testing.T, settings ...string) *nodetest.Node {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("starts secured nodes on the disk")
+		t.Skip("starts secured nodes on the real disk")
 	}
 	return nodetest.Start(t, t.TempDir(), settings...)
 }

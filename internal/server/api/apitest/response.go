@@ -19,7 +19,7 @@ func (a Response) Get(t testing.TB, path ...any) any {
 	t.Helper()
 	var v any
 	if err := json.Unmarshal([]byte(a.Body), &v); err != nil {
-		t.Fatalf("body is no JSON: %v: %s", err, a.Body)
+		t.Fatalf("body is not valid JSON: %v: %s", err, a.Body)
 	}
 	for _, p := range path {
 		switch p := p.(type) {
@@ -57,7 +57,7 @@ func (a Response) WantError(t testing.TB, class, part string) {
 	}
 	text, _ := a.Get(t, "Error").(string)
 	if !strings.Contains(text, part) || !strings.HasPrefix(text, typ) {
-		t.Errorf("Error = %q, want it to begin with the type and hold %q", text, part)
+		t.Errorf("Error = %q, want it to begin with the type and contain %q", text, part)
 	}
 }
 

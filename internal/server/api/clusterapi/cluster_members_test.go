@@ -51,7 +51,7 @@ func until(n *apitest.Node, what string, is func(*state.State) bool) {
 		select {
 		case <-changed:
 		case <-n.T.Context().Done():
-			n.T.Fatalf("never: %s", what)
+			n.T.Fatalf("gave up waiting until %s", what)
 		}
 	}
 }
@@ -77,7 +77,7 @@ func TestCluster_Members(t *testing.T) {
 	a.Want(http.StatusOK, "PUT", "/admin/cluster/node?url="+b.URL, "").WantField(t, "B", "NodeTag")
 	until(a, "B votes", role(state.Member))
 	a.Want(http.StatusOK, "POST", "/admin/cluster/demote?nodeTag=B", "")
-	until(a, "B follows", role(state.Watcher))
+	until(a, "B is a watcher", role(state.Watcher))
 	a.Want(http.StatusOK, "POST", "/admin/cluster/promote?nodeTag=B", "")
 	until(a, "B votes again", role(state.Member))
 	a.Want(http.StatusBadRequest, "POST", "/admin/cluster/node?nodeTag=B&url="+a.URL, "")

@@ -148,7 +148,7 @@ func (h *handler) consoleStop(*web.Request, []string) error {
 // consoleSilence makes the node reject all requests except console scripts until it is restarted.
 // The node stays in the cluster.
 func (h *handler) consoleSilence(*web.Request, []string) error {
-	h.log.Warn("the node answers no requests until it is restarted: a script for the console says so")
+	h.log.Warn("a console script silenced this node: it rejects requests until it is restarted")
 	h.env.Silenced.Store(true)
 	return nil
 }

@@ -63,7 +63,7 @@ func TestConsole_SilencesANode(t *testing.T) {
 		a := n.Want(http.StatusServiceUnavailable, "GET", path, "")
 		a.WantError(t, "DatabaseLoadFailureException", "restart it")
 		if a.Header.Get("Database-Missing") != "" {
-			t.Errorf("%s: clients would not ask another node", path)
+			t.Errorf("%s: Database-Missing is set, so clients would not fail over", path)
 		}
 	}
 }
@@ -77,6 +77,6 @@ func TestConsole_StopsTheProcess(t *testing.T) {
 	})
 	n.Want(http.StatusOK, "POST", console, scriptBody(`server.Dispose()`))
 	if stopped != 1 {
-		t.Errorf("the process was told to stop %d times, want 1", stopped)
+		t.Errorf("Stop was called %d times, want 1", stopped)
 	}
 }

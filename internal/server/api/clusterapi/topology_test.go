@@ -59,9 +59,9 @@ func TestClientConfiguration(t *testing.T) {
 		t.Error("no Refresh-Topology for a client with an old etag")
 	}
 	if wrong := n.Want(http.StatusBadRequest, "PUT", "/databases/db1/docs?id=a", `{`, "Topology-Etag", `"0"`); wrong.Header.Get("Refresh-Topology") != "true" {
-		t.Error("no Refresh-Topology with an error, after which a client would ask the same node again")
+		t.Error("no Refresh-Topology on an error response, so a client would retry the same node")
 	}
 	if h := n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").Header; h.Get("Refresh-Topology") != "" || h.Get("Refresh-Client-Configuration") != "" {
-		t.Error("refresh headers for a client that did not say what it knows")
+		t.Error("got refresh headers for a client that sent no etags")
 	}
 }

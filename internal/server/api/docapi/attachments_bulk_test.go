@@ -23,7 +23,7 @@ func TestAttachments_ManyAtOnce(t *testing.T) {
 	for _, part := range []string{`"Name":"two"`, `,null,`, `"Name":"one"`, "second content", "first content"} {
 		i := strings.Index(a.Body[at:], part)
 		if i < 0 {
-			t.Fatalf("no %q behind byte %d of %s", part, at, a.Body)
+			t.Fatalf("no %q after byte %d of %s", part, at, a.Body)
 		}
 		at += i
 	}

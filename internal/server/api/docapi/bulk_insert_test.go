@@ -101,7 +101,7 @@ func TestBulkInsert_AnswersAtTheEndOfTheArray(t *testing.T) {
 	f(400, "["+insertPut("a")+",7")
 	f(400, "["+insertPut("b")+`,{"Id":"b","Type":"PUT","Document":{"@metadata":{"@collection":"Others"}}}`+strings.Repeat(" ", 1000))
 	if _, err := silent.Reader.ReadByte(); err != io.EOF { // blocks until the server closes the idle connection
-		t.Errorf("the connection of a client that says nothing is not closed: %v", err)
+		t.Errorf("the connection of an idle client was not closed: %v", err)
 	}
 }
 

@@ -45,7 +45,7 @@ func newWatcher(n *apitest.Node) *watcher {
 	conn.SetReadLimit(4 << 20)
 	n.T.Cleanup(func() { _ = conn.CloseNow() })
 	if _, text, err := conn.Read(n.T.Context()); err != nil || string(text) != `[{"TopologyChange":true,"AggressiveCachingChange":true}]` {
-		n.T.Fatalf("the first message is %s, %v: JVM clients wait for what the server can tell", text, err)
+		n.T.Fatalf("the first message is %s, %v: JVM clients wait for the capabilities message", text, err)
 	}
 	return &watcher{t: n.T, conn: conn}
 }
@@ -110,7 +110,7 @@ func (w *watcher) read(ctx context.Context) error {
 	}
 	var list []message
 	if err := json.Unmarshal(text, &list); err != nil || len(list) == 0 {
-		return fmt.Errorf("%w: %q", errors.Join(err, errors.New("no array of messages")), text)
+		return fmt.Errorf("%w: %q", errors.Join(err, errors.New("not an array of messages")), text)
 	}
 	for _, m := range list {
 		w.got = append(w.got, m.String())
@@ -141,7 +141,7 @@ func (w *watcher) want(want ...string) {
 	}
 	w.got = nil
 	if diff := cmp.Diff(want, got); diff != "" {
-		w.t.Errorf("told (-want +got):\n%s", diff)
+		w.t.Errorf("notifications (-want +got):\n%s", diff)
 	}
 }
 
@@ -386,7 +386,7 @@ func TestChanges_WhoIsTooSlowIsTold(t *testing.T) {
 	}
 	for _, m := range slow.got {
 		if strings.HasPrefix(m, "Put a of") {
-			t.Errorf("told of what came after a loss")
+			t.Errorf("got a notification after changes were lost")
 		}
 	}
 	n.WantSockets(1)

@@ -179,7 +179,7 @@ func TestIdentities_CompleteIDs(t *testing.T) {
 		t.Errorf("ids: %s", got)
 	}
 	if after := n.Server.Cluster().State().Index; after != before+1 {
-		t.Errorf("the batch took %d decisions, want 1", after-before)
+		t.Errorf("the batch took %d Raft commands, want 1", after-before)
 	}
 
 	// A document that already has the next ID is not overwritten; that number is skipped.

@@ -71,7 +71,7 @@ func TestConflictSolver(t *testing.T) {
 		return list
 	}
 	if got := items("carts/1"); len(got) != 2 || got[0] != "a" || got[1] != "b" {
-		t.Errorf("the script has made %v", got)
+		t.Errorf("the script produced %v", got)
 	}
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=carts/2", "")
 	// The script fails for the first, and the second has no script.

@@ -63,7 +63,7 @@ func TestCounters_RefuseWhatMakesNoSense(t *testing.T) {
 	f(400, "CounterOverflowException", "64 bits", apitest.CounterOps("a", `{"Type":"Increment","CounterName":"y"},{"Type":"Increment","CounterName":"x","Delta":-1}`))
 	n.Want(http.StatusBadRequest, "GET", apitest.CountersPath, "").WantError(t, bad, "parameter docId")
 	if left := n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=a", ""); strings.Contains(left.Body, `"y"`) {
-		t.Errorf("a refused batch has left something: %s", left.Body)
+		t.Errorf("a rejected batch changed a counter: %s", left.Body)
 	}
 }
 

@@ -133,7 +133,7 @@ func TestPutDocument_CompletesIDs(t *testing.T) {
 	a.WantField(t, "users/0000000000000000001-A", "Id")
 	guid, _ := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=", `{}`).Get(t, "Id").(string)
 	if len(guid) != 36 || strings.Count(guid, "-") != 4 {
-		t.Errorf("made id %q, want a GUID", guid)
+		t.Errorf("generated ID %q, want a GUID", guid)
 	}
 }
 

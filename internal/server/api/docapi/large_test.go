@@ -47,7 +47,7 @@ func TestLargeDocuments_TakeNoMemoryForSlowClients(t *testing.T) {
 			now = heap()
 		}
 		if now > before+size {
-			t.Errorf("%s: %d clients that wait keep %d bytes, the document has %d", path, clients, now-before, size)
+			t.Errorf("%s: %d slow clients hold %d bytes, the document has %d", path, clients, now-before, size)
 		}
 		for _, resp := range answers {
 			got, err := io.ReadAll(resp.Body)

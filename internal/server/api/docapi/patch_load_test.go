@@ -46,7 +46,7 @@ func TestPatch_HostileScriptsHoldUpNobody(t *testing.T) {
 				select {
 				case <-done:
 					if round == 0 {
-						t.Error("a client did nothing meanwhile")
+						t.Error("a client made no requests while the scripts ran")
 					}
 					return
 				default:

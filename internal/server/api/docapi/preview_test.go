@@ -64,7 +64,7 @@ func TestPreview_IsATableOfDocuments(t *testing.T) {
 	a.WantField(t, "Users", "Results", 0, "Collection")
 	a.WantField(t, "Paris", "Results", 0, "Values", "Address.City")
 	if len(a.Get(t, "Results").([]any)) != 2 || len(a.Get(t, "Results", 0, "Values").(map[string]any)) != 1 {
-		t.Errorf("a page of two with one value each: %s", a.Body)
+		t.Errorf("want two rows with one value each: %s", a.Body)
 	}
 	for _, beyond := range []string{"collection=Users&start=31", "collection=None", "start=9223372036854775807", "pageSize=0"} {
 		if a := n.Want(http.StatusOK, "GET", studio+"preview?"+beyond, ""); len(a.Get(t, "Results").([]any)) != 0 {
@@ -78,7 +78,7 @@ func TestFields_TellsWhatDocumentsHave(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	if got := n.Want(http.StatusOK, "GET", studio+"fields", "").Body; got != `{"DocumentsSampled":0,"Fields":[],"IsCut":false}` {
-		t.Errorf("of an empty database: %s", got)
+		t.Errorf("fields of an empty database: %s", got)
 	}
 	for i := range 200 { // The oldest and the newest document each have fields that no other has.
 		text := `{"Name":"a","@metadata":{"@collection":"Users"}}`

@@ -72,7 +72,7 @@ func TestWriteID_Refusals(t *testing.T) {
 func TestWriteID_AnAbandonedWriteIsRolledBack(t *testing.T) {
 	t.Parallel()
 	if runtime.GOOS != "linux" {
-		t.Skip("only Linux is asked whether a connection is closed")
+		t.Skip("closed connections are detected only on Linux")
 	}
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", numbered, `{"N":0}`)

@@ -21,15 +21,15 @@ func TestRevisions_KeepTheStateBeforeTheFirstChange(t *testing.T) {
 		"patch": func(n *apitest.Node) {
 			n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=a", `{"Patch":{"Script":"this.v = 2"}}`)
 		},
-		"delete":  func(n *apitest.Node) { n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=a", "") },
-		"attach":  func(n *apitest.Node) { n.Want(http.StatusCreated, "PUT", attachments+"?id=a&name=x", "new") },
-		"detach":  func(n *apitest.Node) { n.Want(http.StatusNoContent, "DELETE", attachments+"?id=a&name=x", "") },
-		"append":  func(n *apitest.Node) { n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=a", other) },
-		"no more": func(n *apitest.Node) { n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=a", all) },
-		"count": func(n *apitest.Node) {
+		"delete":        func(n *apitest.Node) { n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=a", "") },
+		"attach":        func(n *apitest.Node) { n.Want(http.StatusCreated, "PUT", attachments+"?id=a&name=x", "new") },
+		"detach":        func(n *apitest.Node) { n.Want(http.StatusNoContent, "DELETE", attachments+"?id=a&name=x", "") },
+		"append":        func(n *apitest.Node) { n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=a", other) },
+		"delete series": func(n *apitest.Node) { n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=a", all) },
+		"increment counter": func(n *apitest.Node) {
 			n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("a", `{"Type":"Increment","CounterName":"likes","Delta":5},{"Type":"Increment","CounterName":"new"}`))
 		},
-		"uncount": func(n *apitest.Node) {
+		"delete counter": func(n *apitest.Node) {
 			n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("a", `{"Type":"Delete","CounterName":"likes"}`))
 		},
 	} {

@@ -81,12 +81,12 @@ func TestRevisions_OfADateAndOfWhatWasDeleted(t *testing.T) {
 	bin.WantField(t, "HasRevisions, Revision, DeleteRevision", "Results", 0, "@metadata", "@flags")
 	n.Want(http.StatusOK, "GET", revisions+"/bin?etag=0&pageSize=20", "").WantField(t, "a", "Results", 0, "@metadata", "@id")
 	if older := n.Want(http.StatusOK, "GET", revisions+"/bin?etag=1", ""); older.Body != `{"Results":[]}` {
-		t.Errorf("deleted by the first write: %s", older.Body)
+		t.Errorf("the bin up to etag 1 is not empty: %s", older.Body)
 	}
 	n.Want(http.StatusOK, "GET", revisions+"?id=a", "").WantField(t, 3.0, "TotalResults")
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":3}`)
 	if bin := n.Want(http.StatusOK, "GET", revisions+"/bin", ""); bin.Body != `{"Results":[]}` {
-		t.Errorf("the document is there again, but the bin has %s", bin.Body)
+		t.Errorf("the document was created again, but the bin has %s", bin.Body)
 	}
 	n.Want(http.StatusBadRequest, "GET", revisions, "").WantError(t, "BadRequestException", "parameter id")
 	n.Want(http.StatusBadRequest, "GET", revisions+"?id=a&before=yesterday", "").WantError(t, "BadRequestException", "parameter before")
@@ -103,7 +103,7 @@ func TestRevisions_RefusesConfigurationsThatContradict(t *testing.T) {
 			t.Errorf("got %s, want %q in it", a.Body, part)
 		}
 		if none := n.Want(http.StatusOK, "GET", revisions+"/config", ""); none.Body != "null" {
-			t.Errorf("%s: kept all the same: %s", body, none.Body)
+			t.Errorf("%s: the rejected configuration was stored: %s", body, none.Body)
 		}
 	}
 	f("is listed twice", `{"Collections":{"users":{},"USERS":{}}}`)

@@ -163,7 +163,7 @@ func TestBulkDocs_ReadSet(t *testing.T) {
 	a = save(http.StatusConflict, `{`+all+`}`)
 	a.WantField(t, "letters", "Moved", "Collections", 0)
 	if list, _ := a.Get(t, "Moved", "Prefixes").([]any); len(list) != 0 {
-		t.Errorf("nothing is under x/, but %v moved", list)
+		t.Errorf("nothing is under x/, but %v is reported as changed", list)
 	}
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=X/1", `{}`)
 	save(http.StatusConflict, `{"State":"`+state+`","Prefixes":["x/"]}`).WantField(t, "x/", "Moved", "Prefixes", 0)

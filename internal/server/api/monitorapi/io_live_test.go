@@ -80,7 +80,7 @@ func (v *viewer) next(ctx context.Context) error {
 			v.quiet = 0
 			v.last++
 			if e.Sequence != v.last || env.Name != "documents" {
-				return fmt.Errorf("event %d of %s where %d should be", e.Sequence, env.Name, v.last)
+				return fmt.Errorf("got event %d of %s, want event %d", e.Sequence, env.Name, v.last)
 			}
 			if e.Type == "JournalWrite" {
 				v.bytes += e.Size

@@ -53,11 +53,11 @@ func TestIOMetrics_AreThoseOfTheRecorder(t *testing.T) {
 		}
 	}
 	if listed < int(last) || last < 20 || journal != "JournalWrite" {
-		t.Errorf("%d events of %v are listed, that of the journal is of type %v: %s", listed, last, journal, a.Body)
+		t.Errorf("%d of %v events are listed, the journal's event has type %v: %s", listed, last, journal, a.Body)
 	}
 	few := n.Want(http.StatusOK, "GET", "/databases/db1/debug/io-metrics?pageSize=1", "")
 	if got, _ := few.Get(t, "Environments", 0, "Files", 0, "Recent", 0, "Sequence").(float64); got < last || len(few.Body) > len(a.Body)-1000 {
-		t.Errorf("the newest is %v, after %v: %s", got, last, few.Body)
+		t.Errorf("the newest event is %v, want at least %v and a shorter response: %s", got, last, few.Body)
 	}
 	n.Want(http.StatusBadRequest, "GET", "/databases/db1/debug/io-metrics?format=png", "").WantError(t, "BadRequestException", "json or file")
 	n.Want(http.StatusBadRequest, "GET", "/databases/db1/debug/io-metrics?pageSize=x", "")

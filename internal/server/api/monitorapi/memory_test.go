@@ -57,6 +57,6 @@ func TestStatsHistory_TellsHowTheProcessStood(t *testing.T) {
 	heap, _ := a.Get(t, "Results", 0, "Heap").(float64)
 	goroutines, _ := a.Get(t, "Results", 0, "Goroutines").(float64)
 	if heap < 1<<16 || goroutines < 2 {
-		t.Errorf("the first moment: %s", a.Body)
+		t.Errorf("implausible first sample: %s", a.Body)
 	}
 }

@@ -39,7 +39,7 @@ func TestTrafficWatch_TellsEveryRequest(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=other", `{"DatabaseName":"other"}`)
 	n.Want(http.StatusOK, "GET", "/databases/other/docs", "")
 	if got := apitest.ReadUntil(other, "Requests"); strings.Contains(got, "db1") || !strings.Contains(got, "/databases/other/docs") {
-		t.Errorf("of another database: %s", got)
+		t.Errorf("traffic of the other database: %s", got)
 	}
 }
 
@@ -48,7 +48,7 @@ func wantWatchers(n *apitest.Node, want int64) {
 	n.T.Helper()
 	for n.Handler.TrafficWatchers() != want {
 		if n.T.Context().Err() != nil {
-			n.T.Fatal("nobody watches")
+			n.T.Fatal("the traffic watchers did not connect")
 		}
 	}
 }
@@ -76,7 +76,7 @@ func TestLogs_AreWatchedAndConfigured(t *testing.T) {
 		t.Errorf("downloaded: %v", files)
 	}
 	if files = n.GetArchive("/admin/logs/download?to=2000-01-01T00:00:00Z"); files["log.txt"] != "" {
-		t.Errorf("downloaded from another time: %v", files)
+		t.Errorf("got log lines outside the time range: %v", files)
 	}
 	n.Want(http.StatusBadRequest, "GET", "/admin/logs/download?from=yesterday", "").WantError(t, "BadRequestException", "yesterday")
 }
@@ -108,7 +108,7 @@ func TestLiveStats_FollowIndexes(t *testing.T) {
 	n := apitest.StartWithFastFeeds(t)
 	next := n.OpenSocket("/databases/db1/stats/live")
 	if got := next(); got != `{"CountOfDocuments":0,"LastEtag":0,"Indexed":0,"WritesQueued":0,"Indexes":[]}` {
-		t.Errorf("of an empty database: %s", got)
+		t.Errorf("statistics of an empty database: %s", got)
 	}
 	answered := n.HoldQuery()
 	apitest.ReadUntil(next, `"Name":"Auto/Users/ByName","State":"Normal","Paused":true,"Stale":true,"Entries":1,"Errors":0`)
@@ -148,7 +148,7 @@ func TestSettings_TellWhereTheyComeFrom(t *testing.T) {
 	f(ofDatabase, "Cluster.OperationTimeoutInSec", "7 15 CommandLine")
 	f(ofDatabase, "Etl.Sql.Password", "***  DatabaseRecord")
 	if got := find(ofDatabase, "Indexing.MapTimeoutInSec"); !strings.HasPrefix(got, "9 ") || !strings.HasSuffix(got, "DatabaseRecord") {
-		t.Errorf("of the record: %q", got)
+		t.Errorf("setting from the database record: %q", got)
 	}
 }
 
@@ -208,7 +208,7 @@ func TestInfoPackage_HasAllButDocumentsAndSecrets(t *testing.T) {
 				t.Errorf("%s: %s is %.200s", path, name, text)
 			}
 			if name != "heap.pprof" && slices.ContainsFunc([]string{"Confidential", "hidden"}, func(s string) bool { return strings.Contains(text, s) }) {
-				t.Errorf("%s: %s tells too much: %s", path, name, text)
+				t.Errorf("%s: %s leaks a document or secret: %s", path, name, text)
 			}
 		}
 	}

@@ -29,7 +29,7 @@ func TestStorageReport(t *testing.T) {
 			t.Errorf("the parts have %v bytes of %v: %s", parts, whole, a.Body)
 		}
 		if strings.Contains(a.Body, "Density") {
-			t.Errorf("details that nobody asked for: %s", a.Body)
+			t.Errorf("got details without requesting them: %s", a.Body)
 		}
 		d := n.Want(http.StatusOK, "GET", path+"?details=true", "")
 		for _, want := range []string{`"Density":`, `"RowBytes":`, `"documents.etag"`} {
@@ -67,9 +67,9 @@ func TestEnvironments_AreThoseOfIndexesToo(t *testing.T) {
 	one := n.Want(http.StatusOK, "GET", report+"?name=users/byname&details=true", "")
 	one.WantField(t, "Users/ByName", "Results", 0, "Name")
 	if !strings.Contains(one.Body, `"Density":`) || strings.Contains(one.Body, "documents.etag") {
-		t.Errorf("of the index alone: %s", one.Body)
+		t.Errorf("report of only the index: %s", one.Body)
 	}
 	if got := n.Want(http.StatusOK, "GET", report+"?name=none", "").Body; got != `{"Results":[]}` {
-		t.Errorf("of what is not there: %s", got)
+		t.Errorf("report of an unknown environment: %s", got)
 	}
 }

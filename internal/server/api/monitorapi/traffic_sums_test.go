@@ -18,7 +18,7 @@ func TestRequestHistory_SaysWhatItHasDropped(t *testing.T) {
 	add(100, 200, 200)
 	add(99, 200) // a request that acquired the lock late
 	if list, whole := h.sums(); len(list) != 1 || list[0].count != 3 || list[0].second != 100 || whole != 0 {
-		t.Errorf("one second: %+v, whole from %d", list, whole)
+		t.Errorf("one second: %+v, complete from %d", list, whole)
 	}
 	const last = 100 + requestSumsMax
 	for second := int64(101); second <= last; second++ {
@@ -26,7 +26,7 @@ func TestRequestHistory_SaysWhatItHasDropped(t *testing.T) {
 	}
 	list, whole := h.sums()
 	if want := int64(last - requestSumsMax/3); len(list) != requestSumsMax+3 || whole != want {
-		t.Errorf("%d sums, whole from %d; want %d, from %d", len(list), whole, requestSumsMax+3, want)
+		t.Errorf("%d sums, complete from %d; want %d, from %d", len(list), whole, requestSumsMax+3, want)
 	}
 }
 

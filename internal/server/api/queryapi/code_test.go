@@ -46,7 +46,7 @@ func TestSorters(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/databases/db1/sorters", "").WantField(t, "Sizes", "Sorters", 0, "Name")
 	n.Want(http.StatusNoContent, "DELETE", "/admin/sorters?name=SIZES", "")
 	if got := n.Want(http.StatusOK, "GET", "/admin/sorters", "").Body; got != `{"Sorters":[]}` {
-		t.Errorf("sorters of all after the last one is gone: %s", got)
+		t.Errorf("server-wide sorters after deleting the last one: %s", got)
 	}
 
 	refused := func(code, part string) {
@@ -100,7 +100,7 @@ func TestAnalyzers(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/admin/analyzers", "").WantField(t, "Folded", "Analyzers", 0, "Name")
 	n.Want(http.StatusNoContent, "DELETE", "/admin/analyzers?name=folded", "")
 	if left := n.Want(http.StatusOK, "GET", "/admin/analyzers", ""); !strings.Contains(left.Body, `"Analyzers":[]`) {
-		t.Errorf("left are %s", left.Body)
+		t.Errorf("analyzers remain: %s", left.Body)
 	}
 
 	refused := func(code, part string) {

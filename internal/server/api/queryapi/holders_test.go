@@ -42,7 +42,7 @@ func TestStreams_EndWhenTheyHoldBackTheDisk(t *testing.T) {
 	}
 	told := n.Want(http.StatusOK, "GET", info, "")
 	if request, _ := told.Get(t, "Readers", 0, "Request").(string); !strings.HasPrefix(request, "GET "+path) {
-		t.Errorf("the reader is called %q", request)
+		t.Errorf("the reader is listed as %q", request)
 	}
 	for _, place := range [][]any{{"Readers", 0, "HeldBytes"}, {"Environments", 0, "Transactions", 0, "HeldBytes"}} {
 		if held, _ := told.Get(t, place...).(float64); held < 2<<20 || held > 8<<20 {
@@ -51,7 +51,7 @@ func TestStreams_EndWhenTheyHoldBackTheDisk(t *testing.T) {
 	}
 	select {
 	case <-client.over:
-		t.Fatal("the reader was ended too soon")
+		t.Fatal("the stream was aborted too soon")
 	default:
 	}
 	for range 40 {
@@ -60,10 +60,10 @@ func TestStreams_EndWhenTheyHoldBackTheDisk(t *testing.T) {
 	select {
 	case <-client.over:
 	default:
-		t.Fatal("the reader goes on")
+		t.Fatal("the stream was not aborted")
 	}
 	if how, _ := (<-ended).(error); !errors.Is(how, http.ErrAbortHandler) {
-		t.Errorf("the answer ends with %v", how)
+		t.Errorf("the handler ended with %v, want ErrAbortHandler", how)
 	}
 	if left, _ := n.Want(http.StatusOK, "GET", info, "").Get(t, "Readers").([]any); len(left) > 0 {
 		t.Errorf("still listed: %v", left)

@@ -27,7 +27,7 @@ func TestQueries_HostileOnesEndWhileOthersAreAnswered(t *testing.T) {
 		answered := 0
 		for ; !ended.Load(); answered++ {
 			if a := n.Do("POST", apitest.QueriesPath, `{"Query":"from Words where N = 7"}`); a.Status != http.StatusOK || !strings.Contains(a.Body, `"TotalResults":1,`) {
-				t.Errorf("beside hostile queries: status %d: %s", a.Status, a.Body)
+				t.Errorf("concurrently with hostile queries: status %d: %s", a.Status, a.Body)
 				break
 			}
 		}
@@ -98,7 +98,7 @@ func hostileQueries() []hostileQuery {
 		{name: "filter by many", text: "from Words filter N in ($p)", params: map[string]any{"p": numbers}},
 		{name: "filter all of many", text: "from Words filter N all in ($p)", params: map[string]any{"p": numbers}},
 		{name: "wildcards at both ends", text: "from Words where search(Notes, '*a* *o* *x* *1* *2* *3*')"},
-		{name: "ends of texts", text: "from Words where endsWith(Name, '1') or endsWith(Name, '2') or regex(Name, '3$')"},
+		{name: "string suffixes", text: "from Words where endsWith(Name, '1') or endsWith(Name, '2') or regex(Name, '3$')"},
 		{name: "nested repetition", text: "from Words where regex(Name, '^(a+a+)+(a+)+b$')"},
 		{name: "counted repetition", text: "from Words where regex(Name, '(a{1,30}){1,30}b')"},
 		{name: "nested counts", text: "from Words where regex(Name, '((a{1,100}){1,100}){1,100}')", status: http.StatusBadRequest, says: "invalid pattern"},
@@ -106,7 +106,7 @@ func hostileQueries() []hostileQuery {
 		{name: "all of these words", text: "from Words where search(Notes, $p, and)", params: map[string]any{"p": words}},
 		{name: "a long phrase", text: "from Words where search(Notes, $p)", params: map[string]any{"p": `"` + strings.Repeat("a ", 100_000) + `"`}},
 		{name: "words near each other", text: "from Words where proximity(search(Notes, $p), 1000000)", params: map[string]any{"p": words}, status: http.StatusBadRequest, says: "it can have 1000"},
-		{name: "spelt like a long text", text: "from Words where fuzzy(Name = $p, 0.01)", params: map[string]any{"p": strings.Repeat("a", 1_000_000)}, status: http.StatusBadRequest, says: "it can have 255"},
+		{name: "fuzzy match of a long string", text: "from Words where fuzzy(Name = $p, 0.01)", params: map[string]any{"p": strings.Repeat("a", 1_000_000)}, status: http.StatusBadRequest, says: "it can have 255"},
 		{name: "a long chain", text: "from Words where " + chain(100_000, "N=%", " or ")},
 		{name: "a deep page", text: "from Words where N >= 0 order by Name desc, N as long", start: 2_000_000_000},
 		{name: "deep nesting", text: "from Words where " + strings.Repeat("not (", 120) + "N = 1" + strings.Repeat(")", 120)},

@@ -18,7 +18,7 @@ func TestIndexes_PutReadAndDelete(t *testing.T) {
 	apitest.WaitForIndex(n, "Users/ByName")
 	again := n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes?raft-request-id=x", `{"Indexes":[`+apitest.UsersByName+`]}`)
 	if again.Body == "" {
-		t.Error("no answer to the same definition again")
+		t.Error("empty response to putting the same definition again")
 	}
 	one := n.Want(http.StatusOK, "GET", "/databases/db1/indexes?name=users/byname", "")
 	one.WantField(t, "Map", "Results", 0, "Type")

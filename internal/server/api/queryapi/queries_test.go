@@ -103,7 +103,7 @@ func TestQueries_NearestFirst(t *testing.T) {
 	a.WantField(t, 0.0, "Results", 0, "@metadata", "@spatial", "Distance")
 	for i := 1; i < 4; i++ {
 		if meta, _ := a.Get(t, "Results", i, "@metadata").(map[string]any); meta["@spatial"] != nil {
-			t.Errorf("%v has no place, and one in the answer: %v", meta["@id"], meta["@spatial"])
+			t.Errorf("%v has no location, but the response has one: %v", meta["@id"], meta["@spatial"])
 		}
 	}
 }
@@ -249,7 +249,7 @@ func TestPatchByQuery_OfWhatMatchesNoMore(t *testing.T) {
 		seen[n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id="+id, "").Get(t, "Results", 0, "Seen")]++
 	}
 	if len(seen) != 2 || seen["Bonn"] != 1 {
-		t.Errorf("the scripts have seen %v, want the first its city, and the second what the first has made of it", seen)
+		t.Errorf("the scripts saw %v, want the original city in the first run, and the city that it set in the second", seen)
 	}
 }
 

@@ -28,7 +28,7 @@ func wantRunning(n *apitest.Node, want int) apitest.Response {
 			return a
 		}
 		if time.Now().After(deadline) {
-			n.T.Fatalf("%d queries should run: %s", want, a.Body)
+			n.T.Fatalf("want %d running queries: %s", want, a.Body)
 		}
 		runtime.Gosched()
 	}
@@ -38,7 +38,7 @@ func TestRunningQueries_AreToldAndKilled(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	if got := wantRunning(n, 0).Body; got != `{"Results":[]}` {
-		t.Errorf("nothing runs, and is told as %s", got)
+		t.Errorf("no query is running, but got %s", got)
 	}
 	answered := n.HoldQuery()
 	told := wantRunning(n, 1)
@@ -55,7 +55,7 @@ func TestRunningQueries_AreToldAndKilled(t *testing.T) {
 	n.Want(http.StatusNoContent, "POST", kill+id, "")
 	a := <-answered
 	if a.Status != http.StatusInternalServerError {
-		t.Errorf("the killed query is answered with %d: %s", a.Status, a.Body)
+		t.Errorf("the killed query returned status %d: %s", a.Status, a.Body)
 	}
 	a.WantError(t, "RavenException", "query "+id+" was killed")
 	wantRunning(n, 0)
@@ -105,7 +105,7 @@ func TestRunningQueries_KillOneWhoseClientDoesNotRead(t *testing.T) {
 	told.WantField(t, "collection/Big", "Results", 0, "RunningQueries", 0, "IndexName")
 	n.Want(http.StatusNoContent, "POST", "/databases/db1/debug/queries/kill?id="+fmt.Sprint(told.Get(t, "Results", 0, "RunningQueries", 0, "QueryId")), "")
 	if how, _ := (<-ended).(error); !errors.Is(how, http.ErrAbortHandler) {
-		t.Errorf("the answer ends with %v", how)
+		t.Errorf("the handler ended with %v, want ErrAbortHandler", how)
 	}
 	wantRunning(n, 0)
 }
@@ -115,10 +115,10 @@ func TestRunningQueries_AreToldLive(t *testing.T) {
 	n := apitest.StartWithFastFeeds(t)
 	next := n.OpenSocket("/debug/queries/running/live")
 	if got := next(); got != `{"Results":[]}` {
-		t.Errorf("nothing runs, and is told as %s", got)
+		t.Errorf("no query is running, but got %s", got)
 	}
 	if got := n.OpenSocket(runningPath + "/live")(); got != `{"Results":[]}` {
-		t.Errorf("nothing runs in db1, and is told as %s", got)
+		t.Errorf("no query is running in db1, but got %s", got)
 	}
 	answered := n.HoldQuery()
 	apitest.ReadUntil(next, `"Query":"from Users where Name = $name"`)

@@ -36,7 +36,7 @@ func TestSameAnswer_Shops(t *testing.T) {
 	n, stop := serveShops(t, disk)
 	defer func() { stop() }()
 	databases, asked, cuts := 0, 0, 0
-	defer func() { t.Logf("%d questions to %d databases, %d power cuts", asked, databases, cuts) }()
+	defer func() { t.Logf("%d queries on %d databases, %d power cuts", asked, databases, cuts) }()
 	rapid.Check(t, func(t *rapid.T) {
 		databases++
 		s := openShop(t, n, fmt.Sprintf("shop%d", databases))
@@ -161,7 +161,7 @@ func (s *shop) answer(t rapid.TB, q *shoptest.Question) shoptest.Got {
 		t.Fatalf("%s: %v: %s", text, err, body)
 	}
 	if answer.IsStale {
-		t.Fatalf("%s: the answer is stale", text)
+		t.Fatalf("%s: the results are stale", text)
 	}
 	got := shoptest.Got{Rows: answer.Results, Total: answer.TotalResults}
 	for id := range maps.Keys(answer.Includes) {

@@ -26,7 +26,7 @@ func TestSameAnswer_WholeDatabases(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	databases, asked := 0, 0
-	defer func() { t.Logf("%d questions to %d databases", asked, databases) }()
+	defer func() { t.Logf("%d queries on %d databases", asked, databases) }()
 	rapid.Check(t, func(t *rapid.T) {
 		databases++
 		l := &library{node: n, name: fmt.Sprintf("library%d", databases), shelf: querytest.Shelf{}}

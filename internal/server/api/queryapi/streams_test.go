@@ -57,10 +57,10 @@ func TestStreams_OfDocuments(t *testing.T) {
 	a := n.Want(http.StatusOK, "GET", streamed+"/docs?startsWith=users/", "")
 	a.WantField(t, "users/3", "Results", 2, "@metadata", "@id")
 	if !strings.HasPrefix(a.Body, `{"Results":[{`) || !strings.HasSuffix(a.Body, `}]}`) {
-		t.Errorf("some clients look for the brackets at their places: %s", a.Body)
+		t.Errorf("some clients expect the brackets at fixed positions: %s", a.Body)
 	}
 	if got, want := n.Want(http.StatusOK, "GET", streamed+"/docs?format=csv&startsWith=users/&pageSize=2", "").Body, "@id,@collection\nusers/1,Any\nusers/2,Any\n"; got != want {
-		t.Errorf("as a table: got %q, want %q", got, want)
+		t.Errorf("as CSV: got %q, want %q", got, want)
 	}
 	if got, want := n.Want(http.StatusOK, "GET", streamed+"/docs?format=array&startsWith=users/", "").Body, strings.TrimSuffix(strings.TrimPrefix(a.Body, `{"Results":`), `}`); got != want {
 		t.Errorf("as an array: got %s, want %s", got, want)

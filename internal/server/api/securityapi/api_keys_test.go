@@ -75,7 +75,7 @@ func keysLifeCycle(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
 		return uses != nil && uses.Records[id].Value != nil
 	}
 	if lastUsed() == nil || !stored() {
-		t.Error("the use is not noted")
+		t.Error("the key's use was not recorded")
 	}
 	if record := string(n.Server.Cluster().State().Security("api-key").Records[id].Value); strings.Contains(record, strings.Split(key, "-")[2]) {
 		t.Error("the state has the secret")
@@ -85,7 +85,7 @@ func keysLifeCycle(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
 	v.WantLoginFailure(mistake.KeyRefused, key)
 	other.Want(200, "GET", apitest.DocsPath+"?id=a", "")
 	if stored() {
-		t.Error("the use outlives the key")
+		t.Error("the record of the key's use remains after the key was deleted")
 	}
 }
 

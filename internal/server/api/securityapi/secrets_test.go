@@ -63,7 +63,7 @@ func TestSecrets_RefuseWhatIsNoKey(t *testing.T) {
 		a := n.Want(http.StatusBadRequest, "POST", "/admin/secrets?name=a", body)
 		a.WantError(t, "BadRequestException", "the request body")
 		if strings.Contains(a.Body, "hunter2") {
-			t.Errorf("the answer shows what was given: %s", a.Body)
+			t.Errorf("the response quotes the request body: %s", a.Body)
 		}
 	}
 	n.Want(http.StatusCreated, "POST", "/admin/secrets?name=a", good+"\n")

@@ -98,12 +98,12 @@ func TestBackups_RefuseBadDefinitions(t *testing.T) {
 	}
 	n.Want(http.StatusNotFound, "POST", putBackup, `{"TaskId":99,`+rarely+`}`)
 	if version := n.Server.Cluster().State().ClusterVersion(); version != 1 {
-		t.Errorf("mistakes have raised the cluster version to %d", version)
+		t.Errorf("rejected requests raised the cluster version to %d", version)
 	}
 	tried := n.Want(http.StatusOK, "POST", getBackups+"/test", `{`+rarely+`,"IncrementalBackupFrequency":"x","TimeZone":"Europe/Berlin"}`)
 	tried.WantField(t, nil, "Targets", 0, "Error")
 	if tried.Get(t, "Incremental", "Error") == nil || !strings.Contains(tried.Get(t, "Full", "Next", 0).(string), "-02-28T23:00:00Z") {
-		t.Errorf("the test says %s", tried.Body)
+		t.Errorf("unexpected test result: %s", tried.Body)
 	}
 	backedUp(n, "/databases/db1/admin/backup", `{"SkipDrill":true,`+rarely+`}`).WantField(t, "Local", "Result", "Targets", 0, "Target")
 }

@@ -72,7 +72,7 @@ func TestConnectionStrings_KeepTheirSecrets(t *testing.T) {
 	n.Want(http.StatusBadRequest, "DELETE", connectionStrings+"?connectionString=dw&type=Sql", "")
 	wantNoSecret(n.Want(http.StatusBadRequest, "PUT", connectionStrings, strings.Replace(warehouse, "=hunter2", "=a;hunter2", 1)), t).WantError(t, "BadRequestException", "at byte 32")
 	if v := n.Server.Cluster().State().ClusterVersion(); v != state.FirstVersion {
-		t.Errorf("mistakes have raised the cluster version to %d", v)
+		t.Errorf("rejected requests raised the cluster version to %d", v)
 	}
 	n.Want(http.StatusOK, "PUT", connectionStrings, warehouse)
 	n.Want(http.StatusOK, "GET", connectionStrings+"?connectionStringName=dw&type=Sql", "").WantField(t, "Host=db;Database=dw;Password=***", "SqlConnectionStrings", "dw", "ConnectionString")
@@ -189,7 +189,7 @@ func TestTransfer_BringsOngoingTasksDisabled(t *testing.T) {
 	info := n.Want(http.StatusOK, "GET", "/databases/db2/task?type=SqlEtl&taskName=orders", "")
 	info.WantField(t, "Disabled", "TaskState")
 	if why, _ := info.Get(t, "Error").(string); !strings.HasPrefix(why, `no connection string "dw" of type Sql`) {
-		t.Errorf("the task says %q", why)
+		t.Errorf("the task's error is %q", why)
 	}
 }
 

@@ -57,7 +57,7 @@ func awaitETL(n *apitest.Node, path string, parts ...string) apitest.Response {
 		select {
 		case <-time.After(5 * time.Millisecond):
 		case <-patience:
-			n.T.Fatalf("%s does not come to have %q: %s", path, parts, a.Body)
+			n.T.Fatalf("timed out waiting for %s to contain %q: %s", path, parts, a.Body)
 		}
 	}
 }

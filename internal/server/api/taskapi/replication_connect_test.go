@@ -26,7 +26,7 @@ func awaitAnswer(n *apitest.Node, path, part string) apitest.Response {
 			return a
 		}
 		if time.Now().After(limit) {
-			n.T.Fatalf("GET %s never has %s: %s", path, part, a.Body)
+			n.T.Fatalf("timed out waiting for GET %s to contain %s: %s", path, part, a.Body)
 		}
 	}
 }

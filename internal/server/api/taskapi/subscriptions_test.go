@@ -35,7 +35,7 @@ func TestSubscriptions_AreCreatedListedAndDeleted(t *testing.T) {
 	refused(`{"Query":"from Orders","Webhook":{"Address":"http://127.0.0.1:1"}}`, "BadRequestException", "Webhook.Url: is empty")
 	refused(`{"Query":"from Orders","Webhook":{"Url":"ftp://127.0.0.1"}}`, "BadRequestException", "not an http or https URL")
 	if got := n.Server.Cluster().State().ClusterVersion(); got != state.FirstVersion {
-		t.Errorf("mistakes have raised the cluster version to %d", got)
+		t.Errorf("rejected requests raised the cluster version to %d", got)
 	}
 
 	const name = "Big / 100% <b>🐦"

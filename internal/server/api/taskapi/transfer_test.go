@@ -180,7 +180,7 @@ func TestTransfer_CopiesEverything(t *testing.T) {
 		}
 	}
 	if !slices.ContainsFunc(want, func(line string) bool { return strings.HasPrefix(line, "deleted") }) {
-		t.Error("nothing was deleted: the test shows less than it should")
+		t.Error("the fixture has no deleted document, so the test is incomplete")
 	}
 }
 
@@ -218,14 +218,14 @@ func TestTransfer_SurvivesBrokenFiles(t *testing.T) {
 		}
 		bad := n.Do("POST", "/databases/db2/smuggler/import?maxErrors=9", file[:i]+string(rune(file[i]^1))+file[i+1:])
 		if bad.Status != http.StatusOK && bad.Status != http.StatusBadRequest && bad.Status != http.StatusRequestEntityTooLarge {
-			t.Fatalf("another byte %d: status %d: %s", i, bad.Status, bad.Body)
+			t.Fatalf("corrupted byte %d: status %d: %s", i, bad.Status, bad.Body)
 		}
 	}
 	picture(n, "db2") // checks the store's consistency
 	newDatabase(n, "db3")
 	n.Want(http.StatusOK, "POST", "/databases/db3/smuggler/import", file)
 	if diff := cmp.Diff(picture(n, "db1"), picture(n, "db3")); diff != "" {
-		t.Errorf("after all that the whole file gives another database:\n%s", diff)
+		t.Errorf("importing the intact file gives a different database:\n%s", diff)
 	}
 }
 

@@ -14,7 +14,7 @@ func TestParseBody_LeavesAllTheRoom(t *testing.T) {
 		body := strings.Repeat("x", c.body)
 		left, text, err := web.ParseBodyIn(make([]byte, 0, c.room), body)
 		if err != nil || text != body || cap(left) != c.want {
-			t.Errorf("%d bytes into %d: got %q, room %d, %v, want room %d", c.body, c.room, text, cap(left), err, c.want)
+			t.Errorf("%d bytes into %d: got %q, capacity %d, %v, want capacity %d", c.body, c.room, text, cap(left), err, c.want)
 		}
 	}
 }

@@ -94,7 +94,7 @@ func TestClients_MayBeSlowButNotStandStill(t *testing.T) {
 		ask(conn)
 		begun := time.Now()
 		if err := <-served; err == nil || !strings.Contains(err.Error(), "Http.StalledClientTimeoutInSec") || time.Since(begun) != 2*time.Minute {
-			t.Errorf("after %v: %v, want a client that stands still to be cut off after 2m", time.Since(begun), err)
+			t.Errorf("after %v: %v, want a stalled client to be disconnected after 2m", time.Since(begun), err)
 		}
 	})
 }
@@ -105,7 +105,7 @@ func TestClients_MaySendSlowly(t *testing.T) {
 	serve := func(_ io.Writer, body io.Reader) error {
 		text, err := io.ReadAll(body)
 		if err == nil && len(text) != 10 {
-			err = errors.New("not all has come")
+			err = errors.New("the body is incomplete")
 		}
 		return err
 	}
@@ -130,7 +130,7 @@ func TestClients_MaySendSlowly(t *testing.T) {
 		go func() { _, _ = io.Copy(io.Discard, conn) }()
 		send(conn, 9)
 		if err := <-served; err == nil || !strings.Contains(err.Error(), "Http.StalledClientTimeoutInSec") {
-			t.Errorf("got %v, want that the client stands still", err)
+			t.Errorf("got %v, want a stalled client error", err)
 		}
 	})
 }

@@ -73,7 +73,7 @@ func TestScrub_LeavesNothingOfValues(t *testing.T) {
 			}
 		}
 		if seenDirty == 0 {
-			t.Error("nothing is ever found, so finding nothing means nothing")
+			t.Error("the marker was never found before scrubbing, so the search proves nothing")
 		}
 	}
 }

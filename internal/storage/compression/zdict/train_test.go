@@ -26,13 +26,13 @@ func TestTrain_MakesOrdersASmallerPart(t *testing.T) {
 	after := ratio(newEncoder(t, &d), drifted)
 	t.Logf("ratio: %.2f without a dictionary, %.2f with, %.2f with it after a drift", without, with, after)
 	if with < 2*without || with < 4 {
-		t.Errorf("the dictionary makes %.2f of %.2f", with, without)
+		t.Errorf("ratio %.2f with the dictionary, %.2f without", with, without)
 	}
 	if after > with/1.5 {
 		t.Errorf("the orders do not drift: %.2f after %.2f", after, with)
 	}
 	if d.Ratio < with*0.9 || d.Ratio > with*1.1 {
-		t.Errorf("training promised %.2f, and it is %.2f", d.Ratio, with)
+		t.Errorf("training estimated a ratio of %.2f, but it is %.2f", d.Ratio, with)
 	}
 }
 

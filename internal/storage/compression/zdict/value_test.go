@@ -29,7 +29,7 @@ func TestValue_IsReadAsItWasWritten(t *testing.T) {
 		for _, p := range pairs {
 			stored := p.enc.Append([]byte("before"), value)
 			if string(stored[:6]) != "before" {
-				t.Fatalf("%s: what stood in dst is gone", what)
+				t.Fatalf("%s: the existing contents of dst were overwritten", what)
 			}
 			stored = stored[6:]
 			h, _, err := zdict.DecodeHeader(stored)
@@ -151,10 +151,10 @@ func TestDecoder_RefusesWhatIsNotItsOwn(t *testing.T) {
 	wrong := one
 	wrong.ID = 9
 	if _, err := zdict.NewDecoder(&wrong, zdict.DecoderOptions{}); fault.Of(err) != fault.Corrupt {
-		t.Errorf("a dictionary under a false number: got %v, want corrupt", err)
+		t.Errorf("a dictionary with a mismatched ID: got %v, want corrupt", err)
 	}
 	if _, err := zdict.NewEncoder(&wrong); fault.Of(err) != fault.Corrupt {
-		t.Errorf("a dictionary under a false number: got %v, want corrupt", err)
+		t.Errorf("a dictionary with a mismatched ID: got %v, want corrupt", err)
 	}
 }
 
@@ -182,7 +182,7 @@ func TestDecoder_AllocatesNoMoreThanTheHeaderAllows(t *testing.T) {
 			t.Errorf("%s: got %v, want corrupt", what, err)
 		}
 		if got := after.TotalAlloc - before.TotalAlloc; got > mostBytes {
-			t.Errorf("%s: %d bytes were allocated, at most %d are right", what, got, mostBytes)
+			t.Errorf("%s: %d bytes were allocated, want at most %d", what, got, mostBytes)
 		}
 	}
 	const fixed = 1 << 20 // the decoder's own memory

@@ -59,7 +59,7 @@ func TestDecode_RefusesEveryCutRow(t *testing.T) {
 	b := row.Append(nil, 7, []byte("users/1"), bytes.Repeat([]byte("x"), 300))
 	for n := range len(b) {
 		if _, _, err := row.Decode(b[:n]); err == nil {
-			t.Errorf("the first %d of %d bytes were taken for a row", n, len(b))
+			t.Errorf("the first %d of %d bytes were accepted as a row", n, len(b))
 		}
 	}
 }
@@ -86,7 +86,7 @@ func TestRow_IsAsItsPageSays(t *testing.T) {
 	}
 	got := row.Append(nil, 2, []byte("users/1"), []byte("Users/1"), []byte{0, 0, 0, 0, 0, 0, 0, 9})
 	if diff := cmp.Diff(hex.Dump(got), hex.Dump(want)); diff != "" {
-		t.Errorf("the example in docs/format/table.md is another row (-code +page):\n%s", diff)
+		t.Errorf("the example in docs/format/table.md differs from the encoding (-code +page):\n%s", diff)
 	}
 }
 

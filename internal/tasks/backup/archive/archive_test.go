@@ -367,7 +367,7 @@ func TestKey_WrongOrMissingIsSaid(t *testing.T) {
 	var got [KeyBytes]byte
 	wrapped := goodKey.Wrap(&[KeyBytes]byte{9})
 	if otherKey.Unwrap(&got, wrapped) == nil || goodKey.Unwrap(&got, wrapped[1:]) == nil || goodKey.Unwrap(&got, wrapped) != nil || got[0] != 9 {
-		t.Error("only its own key must unwrap a database's")
+		t.Error("a database key must unwrap only with the key that wrapped it")
 	}
 	if _, err := ParseKey("c2hvcnQ="); err == nil || strings.Contains(err.Error(), "c2hvcnQ") {
 		t.Errorf("a short key: %v", err)

@@ -32,7 +32,7 @@ func TestFormat_IsAsItsPageSays(t *testing.T) {
 		{recordLengthOff, recordHeadBytes, "length"},
 	} {
 		if row := fmt.Sprintf("| %d | %d | %s", field.from, field.to-field.from, field.name); !strings.Contains(page, row) {
-			t.Errorf("the page has no row %q", row)
+			t.Errorf("docs/format/backup.md has no row %q", row)
 		}
 	}
 }

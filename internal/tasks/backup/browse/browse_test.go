@@ -277,7 +277,7 @@ func TestOpen_FetchesLittleAndNamesDamage(t *testing.T) {
 	for no := range calls {
 		from.SetFaults(targettest.From(len(from.Calls())+no, targettest.FailBefore))
 		if err := recoverOne(one); err == nil {
-			t.Errorf("the target fails from request %d on, unnoticed", no)
+			t.Errorf("no error although the target fails from request %d on", no)
 		}
 	}
 	from.SetFaults(nil)

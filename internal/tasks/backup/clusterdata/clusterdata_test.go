@@ -160,7 +160,7 @@ func TestRecord_EachMemberIsCarriedOrLeftOutOnPurpose(t *testing.T) {
 		t.Helper()
 		for field := range of.Fields() {
 			if !slices.Contains(strings.Fields(carried+" "+leftOut), field.Name) {
-				t.Errorf("%s.%s is neither captured nor left out on purpose", of, field.Name)
+				t.Errorf("%s.%s is neither captured nor explicitly excluded", of, field.Name)
 			}
 		}
 	}
@@ -183,7 +183,7 @@ func TestApply_RestoresTheRecordWithoutCredentials(t *testing.T) {
 		state.SetLockMode{Names: []string{"shop"}, Mode: state.PreventDeletesError},
 	)
 	if file := s.capture(); strings.Contains(file, "hunter") || strings.Contains(file, "aHVudGVy") {
-		t.Errorf("a backup in clear has credentials:\n%s", file)
+		t.Errorf("an unencrypted backup has credentials:\n%s", file)
 	}
 	c, notes := s.restore(clusterdata.Into{})
 	got, want := recordOf(t, c, "copy"), recordOf(t, s.Cluster, "shop")
@@ -251,7 +251,7 @@ func TestApply_KeepsPositionsAndDeadLetters(t *testing.T) {
 		}))
 	}
 	if got := backuptest.Digest(t, db); len(got) != len(names) {
-		t.Errorf("left are %v", got)
+		t.Errorf("remaining documents: %v", got)
 	}
 }
 
@@ -303,7 +303,7 @@ func TestRead_FindsDamage(t *testing.T) {
 		changed := bytes.Clone(whole)
 		changed[i] ^= 1
 		if got, err := read(changed); err == nil && got.Digest() != want.Digest() {
-			t.Fatalf("byte %d was changed unnoticed", i)
+			t.Fatalf("a change of byte %d was not detected", i)
 		}
 	}
 	if _, err := read(bytes.Replace(whole, []byte(`"Version":1`), []byte(`"Version":2`), 1)); !errors.As(err, new(*clusterdata.NewerError)) {

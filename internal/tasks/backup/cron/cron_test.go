@@ -89,7 +89,7 @@ func TestParse_SaysWhereAndHow(t *testing.T) {
 	}
 	for _, name := range []string{"Local", "Mars/Olympus", "../etc"} {
 		if _, err := Zone(name); err == nil {
-			t.Errorf("%s is a zone", name)
+			t.Errorf("%s was accepted as a zone", name)
 		}
 	}
 }

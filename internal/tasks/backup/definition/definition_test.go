@@ -74,7 +74,7 @@ func TestDefinition_KeepsItsSecretsWhenSentBack(t *testing.T) {
 		t.Errorf("got %s, %v and %s, %v", asJSON(t, joined), err, asJSON(t, back), backErr)
 	}
 	if _, err := shown.Join(nil); err == nil {
-		t.Error("the mask passes for a secret")
+		t.Error("the mask was accepted as a secret")
 	}
 	if _, err := shown.WithSecretsOf(shown, nil); err == nil {
 		t.Error("the mask is stored as a secret")

@@ -145,7 +145,7 @@ func TestWrite_AsksForAFullBackup(t *testing.T) {
 		cleaner := tombstone.Cleaner{DB: c.src.DB, BackupHeldMax: 1}
 		_, _ = cleaner.Pass(t.Context())
 		if removed, err := cleaner.Pass(t.Context()); err != nil || removed != 2 {
-			t.Errorf("beyond the bound %d tombstones went: %v", removed, err)
+			t.Errorf("over the limit, %d tombstones were purged: %v", removed, err)
 		}
 	})
 }
@@ -169,7 +169,7 @@ func TestWrite_ReadsAScratchCopyWhenItHasToGiveWay(t *testing.T) {
 		write := func() {
 			for range 20 {
 				if turn++; turn > 6000 {
-					t.Fatal("the backup runs after the writes")
+					t.Fatal("the backup did not finish within 6000 writes")
 				}
 				c.do(put(fmt.Sprint("pads/", turn%200), fmt.Sprintf(`{"N":%d,"Pad":%q}`, turn, base64.StdEncoding.EncodeToString(noise))))
 			}
@@ -189,7 +189,7 @@ func TestWrite_ReadsAScratchCopyWhenItHasToGiveWay(t *testing.T) {
 				write()
 			}
 			if r := c.backUp(); !r.Scratch {
-				t.Fatalf("after %d writes the backup has not given way", turn)
+				t.Fatalf("after %d writes the backup did not use a scratch copy", turn)
 			}
 			backuptest.Equal(t, c.restored(len(c.files)), want)
 		}
@@ -215,7 +215,7 @@ func TestRestore_TakesSomeDocuments(t *testing.T) {
 			got, want := backuptest.Digest(t, db), maps.Clone(all)
 			for key := range got {
 				if strings.Contains(key, other) {
-					t.Errorf("%s came along", key)
+					t.Errorf("%s was restored too", key)
 				}
 			}
 			isOther := func(key, _ string) bool { return !strings.Contains(key, id) }

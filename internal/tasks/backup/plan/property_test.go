@@ -23,7 +23,7 @@ func (h *history) replay(t *testing.T, names []string, p plan.Path) storage.TxID
 	}
 	for i, b := range p.Backups {
 		if i == 0 && !b.Full() || i > 0 && b.Parent != p.Backups[i-1].ID {
-			t.Fatalf("the path to %v is no chain", p.Point)
+			t.Fatalf("the path to %v is not a chain", p.Point)
 		}
 	}
 	if p.Last().Kind == archive.Logical {
@@ -32,7 +32,7 @@ func (h *history) replay(t *testing.T, names []string, p plan.Path) storage.TxID
 	at, end := p.Log.After.Tx, p.Log.UpTo
 	for _, f := range p.Log.Files {
 		if f.First > at+1 {
-			t.Fatalf("the path to %v has a hole behind %d", p.Point, at)
+			t.Fatalf("the path to %v has a hole after %d", p.Point, at)
 		}
 		at = max(at, f.Last)
 	}

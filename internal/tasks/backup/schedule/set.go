@@ -204,7 +204,7 @@ func (s *Set) Keep(ids []uint64) {
 	s.running.Go(func() {
 		err := s.o.Sweep(s.closing, func(id uint64) bool { return slices.Contains(keep, id) })
 		if err != nil {
-			s.o.Logger.Debug("what a former backup task holds is not released yet", "db", s.o.Database, "err", err)
+			s.o.Logger.Debug("failed to release the holds of a former backup task", "db", s.o.Database, "err", err)
 		}
 		s.mu.Lock()
 		defer s.mu.Unlock()

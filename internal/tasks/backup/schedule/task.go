@@ -169,7 +169,7 @@ func (t *task) work(ctx, held context.Context, runner Runner, r request, report 
 	defer func() {
 		t.change(func(s *Status) { s.Running, t.delayBy = nil, 0 })
 		if err := t.hold.Save(held); err != nil && held.Err() == nil {
-			t.o.Logger.Debug("the status of a backup task is not saved yet", "db", t.o.Database, "task", t.def.Name, "err", err)
+			t.o.Logger.Debug("failed to save the status of a backup task", "db", t.o.Database, "task", t.def.Name, "err", err)
 		}
 	}()
 	switch r.kind {

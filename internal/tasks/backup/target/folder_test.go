@@ -47,7 +47,7 @@ func wantStory(t *testing.T, disk vfs.FS, confirmed int) {
 	for o, err := range folder.List(t.Context(), "") {
 		b, err2 := target.ReadAll(t.Context(), folder, o.Name)
 		if errors.Join(err, err2) != nil || !bytes.Equal(b, targettest.Random(1, 9000)) {
-			t.Fatalf("%q is not whole: %v", o.Name, errors.Join(err, err2))
+			t.Fatalf("%q is incomplete: %v", o.Name, errors.Join(err, err2))
 		}
 		names = append(names, o.Name)
 	}

@@ -33,7 +33,7 @@ func TestRetry_GivesUp(t *testing.T) {
 
 		m.SetFaults(targettest.From(0, targettest.Refuse))
 		if wantError[*target.RefusedError](t, to.Remove(t.Context(), "a")); len(m.Calls()) != 8 {
-			t.Error("a refusal was repeated")
+			t.Error("a refused call was retried")
 		}
 	})
 }

@@ -318,7 +318,7 @@ func TestDrill_LooksForRoomAndWritesNoClearText(t *testing.T) {
 		onDisk := func(o *verify.DrillOptions) { o.FS = disk }
 		f.proven(onDisk)
 		if disk.free = 256<<20 + 1; kind == archive.Snapshot && !f.proven(onDisk).Sampled {
-			t.Error("without room for a copy, no sample is taken")
+			t.Error("the drill did not fall back to a sample although the copy does not fit")
 		}
 		disk.free = 1 << 20
 		_, err := f.drill(onDisk)

@@ -80,7 +80,7 @@ func TestFiles_FindsEachFault(t *testing.T) {
 			f.target.SetFile(name, after)
 			r := f.verify()
 			if r.ProblemCount != 1 || r.Err() == nil || !must(path.Match(r.Problems[0].File, name)) || (after == nil) != (r.Problems[0].Damage == archive.Missing) {
-				t.Fatalf("%s has %d bytes in the place of %d, and the report: %+v", name, len(after), len(before), r)
+				t.Fatalf("%s has %d bytes instead of %d, and the report: %+v", name, len(after), len(before), r)
 			}
 			f.target.SetFile(name, before)
 			n--
@@ -124,7 +124,7 @@ func TestFiles_SaysWhatDependsOnAFile(t *testing.T) {
 		}
 	})
 
-	t.Run("a bad download is no damage", func(t *testing.T) {
+	t.Run("a bad download is not damage", func(t *testing.T) {
 		for _, fault := range []targettest.Fault{targettest.Flip, targettest.Lose, targettest.Stale, targettest.FailAfter} {
 			for no := 0; no < 40; no += 7 {
 				m := f.target.Clone()
@@ -136,7 +136,7 @@ func TestFiles_SaysWhatDependsOnAFile(t *testing.T) {
 		}
 	})
 
-	t.Run("nor is retention", func(t *testing.T) {
+	t.Run("concurrent retention is not damage", func(t *testing.T) {
 		now := time.Now().Add(time.Hour)
 		files := plan.Retain(must(archive.List(t.Context(), f.target, nil)), plan.Rule{MinimumChains: 1, PointInTimeFor: time.Second}, plan.Own{Owner: owner, Timeline: f.line.Name()}, now).Files()
 		for no := 0; no < 45; no += 4 {

@@ -49,7 +49,7 @@ func testRepeat(s *site) {
 		must(t, o.send("3", kept, load.Change{ID: "o/1", Collection: "Orders", Deleted: true, Replaces: true}))
 	}
 	if got := s.contents(); !strings.HasPrefix(got, "o/10/eu/lines/1 Lines{}\no/10/eu/lines/1-") || strings.Count(got, "\n") != 1 {
-		t.Errorf("with a version that replaces nothing there is\n%s", got)
+		t.Errorf("contents after a change that replaces nothing:\n%s", got)
 	}
 }
 
@@ -97,7 +97,7 @@ func testRefused(s *site) {
 	changed := order("o", `{}`, "Orders")
 	changed.Rows[0].Attachments = []load.Attachment{{Name: "a", Open: func() (io.ReadCloser, error) { return nil, load.ErrChanged }}}
 	if err := o.send("moved", changed); !errors.Is(err, load.ErrChanged) {
-		t.Errorf("with a content that is gone: %v", err)
+		t.Errorf("Load() with a deleted attachment: %v", err)
 	}
 	if s.has(); o.begin().Position != "" {
 		t.Error("the position has moved")
@@ -115,7 +115,7 @@ func testLostResponse(s *site) {
 		panic(http.ErrAbortHandler)
 	})
 	if err := o.send("one", order("o", `{}`, "Orders")); err == nil || o.begin().Position != "one" {
-		t.Errorf("after a lost response, and %v, the position is not that of the batch", err)
+		t.Errorf("after a lost response, and %v, the batch's position was not stored", err)
 	}
 	p.once(func(w http.ResponseWriter, _ func(http.ResponseWriter)) {
 		w.Header().Set("Retry-After", "7")
@@ -146,7 +146,7 @@ func testMoved(s *site) {
 	}
 	must(t, o.send("", changes...))
 	if got := s.contents(); !strings.Contains(got, "o/7 Orders") || !strings.Contains(got, "other Quotes") {
-		t.Errorf("there is\n%s", got)
+		t.Errorf("contents:\n%s", got)
 	}
 }
 
@@ -177,10 +177,10 @@ func testCheck(s *site) {
 	options := s.options("", "Orders")
 	itself(&options)
 	if _, err := s.owner(options, 1).Begin(t.Context(), 1); err == nil {
-		t.Error("a loop is begun")
+		t.Error("Begin() accepted a loop")
 	}
 	if got := s.want(200, "GET", "/stats", ""); !strings.Contains(got, `"LastDatabaseEtag":0`) {
-		t.Errorf("checks have left a trace: %s", got)
+		t.Errorf("Check() modified the database: %s", got)
 	}
 }
 
@@ -204,7 +204,7 @@ func TestDestination_GoesToAnotherNode(t *testing.T) {
 		}
 	}
 	if err := o.send("two", order("o/2", `{}`, "Orders")); err == nil {
-		t.Fatal("a node that is down has taken a batch")
+		t.Fatal("a stopped node accepted a batch")
 	}
 	o.begin()
 	must(t, o.send("two", order("o/2", `{}`, "Orders")))

@@ -155,7 +155,7 @@ func TestLoad_OverTheWire(t *testing.T) {
 		}
 	}
 	if err := send("UPDATE", reply{}); !errors.Is(err, load.ErrFenced) {
-		t.Errorf("behind a later term: %v", err)
+		t.Errorf("after a later term has claimed the row: %v", err)
 	}
 }
 
@@ -167,6 +167,6 @@ func TestCheck_OverTheWire(t *testing.T) {
 		t.Errorf("got %+v", r)
 	}
 	if _, d := newStandIn(t, ""); !strings.Contains(d.Check(t.Context()).Error, "does not support encryption") {
-		t.Error("by default it logs in without TLS")
+		t.Error("logged in without TLS by default")
 	}
 }

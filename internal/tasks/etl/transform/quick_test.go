@@ -11,7 +11,7 @@ import (
 
 func TestApply_QuickIsTheSame(t *testing.T) {
 	if strconv.IntSize < 64 {
-		t.Skip("the engine spells short numbers anew")
+		t.Skip("the engine reformats short numbers on 32-bit platforms")
 	}
 	s := newSource(t)
 	values := []string{`null`, `1.50`, `1.0`, `-0`, `1e3`, `3000000000`, `12345678901234567890.10`, `"a\né"`, `"2030-01-02T03:04:05"`, `[1.0,{}]`, `{}`, `{"length":2.0,"b":{"1":1,"0":null}}`, `false`}
@@ -33,7 +33,7 @@ func TestApply_QuickIsTheSame(t *testing.T) {
 		for _, def := range []definition.Definition{raven, sql, kafka} {
 			quick, slow := s.task(def, ofOrders(source)), s.task(def, ofOrders(source+"\n;;void 0"))
 			if quick.IsQuick() != isQuick || slow.IsQuick() {
-				t.Fatalf("%s: quick is %t", source, quick.IsQuick())
+				t.Fatalf("%s: HasFastPath() = %t", source, quick.IsQuick())
 			}
 			must(t, s.View(func(tx *storage.ReadTx) error {
 				for row, err := range quick.cursor.Read(tx) {
@@ -41,7 +41,7 @@ func TestApply_QuickIsTheSame(t *testing.T) {
 					a, errA := quick.Apply(t.Context(), s.DB, tx, row)
 					b, errB := slow.Apply(t.Context(), s.DB, tx, row)
 					if a, b := fmt.Sprint(describe(&a.Change), a.Bytes, errA), fmt.Sprint(describe(&b.Change), b.Bytes, errB); a != b {
-						t.Errorf("%s for %s:\n%s\nand the engine has\n%s", source, def.EtlType, a, b)
+						t.Errorf("%s for %s:\n%s\nbut the engine returns\n%s", source, def.EtlType, a, b)
 					}
 				}
 				return nil

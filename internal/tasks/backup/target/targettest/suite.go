@@ -25,8 +25,8 @@ func Run(t *testing.T, open func(t *testing.T) target.Target) {
 	}{
 		{"ranges", suite.ranges},
 		{"never overwrites", suite.neverOverwrites},
-		{"one of rival puts wins", suite.rivals},
-		{"names stay text", suite.names},
+		{"one concurrent put wins", suite.rivals},
+		{"special characters in names", suite.names},
 		{"lists by prefix", suite.lists},
 		{"removes", suite.removes},
 		{"a failed put leaves nothing", suite.failedPuts},
